@@ -47,7 +47,7 @@ extension API {
     /// Adds why there is no such cluster, where a file that has it was refused.
     func explained(_ error: StatusError, _ namespace: String, _ name: String) async -> StatusError {
         let identity = ResourceIdentity(kind: EtcdCluster.kind, namespace: namespace, name: name)
-        guard error.reason == "NotFound", let refusal = await self.planner.refusal(of: identity) else { return error }
+        guard error.code == 404, let refusal = await self.planner.refusal(of: identity) else { return error }
         var error = error
         error.message += ": \(refusal)"
         return error

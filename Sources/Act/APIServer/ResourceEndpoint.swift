@@ -117,7 +117,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
         } catch {
             var error = StatusError(error, kind: Object.kind, plural: Object.plural, name: name)
             let path = ObjectPath(namespace: desired.metadata.namespace, name: name)
-            if error.reason == "AlreadyExists", try await self.rules.find(path)?.metadata.deletionTimestamp != nil {
+            if error.isAlreadyExisting, try await self.rules.find(path)?.metadata.deletionTimestamp != nil {
                 error.message = "object is being deleted: \(error.message)"
             }
             throw error

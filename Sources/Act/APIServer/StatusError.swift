@@ -23,6 +23,11 @@ struct StatusError: Error, Hashable {
         self.message = message
     }
 
+    private static let alreadyExists = "AlreadyExists"
+
+    /// Whether the name is taken. Other conflicts have the same code.
+    var isAlreadyExisting: Bool { self.reason == Self.alreadyExists }
+
     static func badRequest(_ message: String) -> StatusError { StatusError(400, "BadRequest", message) }
 
     static func unknownPath(_ path: String) -> StatusError {
@@ -103,7 +108,7 @@ extension StatusError {
     init(_ error: ObjectStoreError, subject: String) {
         switch error.code {
         case .notFound: self.init(404, "NotFound", "\(subject) not found")
-        case .alreadyExists: self.init(409, "AlreadyExists", "\(subject) already exists")
+        case .alreadyExists: self.init(409, Self.alreadyExists, "\(subject) already exists")
         case .conflict:
             self.init(409, "Conflict", "Operation cannot be fulfilled on \(subject): it was changed concurrently; try again")
         case .unreadable: self.init(500, "InternalError", "the stored \(subject) cannot be read: \(error.message)")

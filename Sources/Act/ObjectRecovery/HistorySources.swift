@@ -35,7 +35,7 @@ struct HistorySources: Sendable {
         switch error {
         case let error as RecoveryError: (error.description, error.code == .refused)
         case let error as EtcdError: ("the cluster refused the request: \(error.explanation)", false)
-        case let error as ActionError: (error.message, error.reason == "Refused")
+        case let error as ActionError: (error.message, error.reason == .refused)
         default: ("\(error)", false)
         }
     }

@@ -192,54 +192,11 @@ package enum Outcome: Sendable, Hashable {
     case verified(SnapshotVerification)
 }
 
-/// An action that failed. It may have taken effect all the same: the next observation shows.
-package struct ActionError: Error, Hashable, CustomStringConvertible {
-    /// The reason when etcd refuses a change that it will soon accept: a wait, not a failure.
-    package static let tooEarly = "TooEarly"
-    /// The reason when a backup store does not answer.
-    package static let storeAway = "StoreUnavailable"
-    /// The reason when the sources of a restore no longer yield its data, so that trying again is of no use.
-    package static let unrestorable = "Unrestorable"
-
-    /// The reason when a background job was cancelled because it made no progress.
-    package static let stalled = "Stalled"
-
-    package var action: String
-    /// One word in CamelCase: `EngineMissing`, `NoPort`, `Unreachable`.
-    package var reason: String
-    package var message: String
-
-    package init(action: String, reason: String, message: String) {
-        self.action = action
-        self.reason = reason
-        self.message = message
-    }
-
-    package var description: String { "\(self.action): \(self.message)" }
-}
-
 extension [RemovedData] {
     /// All paths where they are few; else how many; and how much there is.
     package var message: String {
         let bytes = self.reduce(0) { $0 + $1.bytes }
         let names = self.count > 5 ? "\(self.count) directories in removed/" : self.map(\.path).joined(separator: ", ")
         return "\(names) (\(bytes >> 20) MiB)"
-    }
-}
-
-extension BackupError {
-    package var reason: String {
-        switch self.code {
-        case .incomplete: "SnapshotIncomplete"
-        case .damaged: "SnapshotDamaged"
-        case .notFound: "SnapshotNotFound"
-        case .refused: "Refused"
-        case .conflict: "StoreChanged"
-        case .unavailable: ActionError.storeAway
-        case .denied: "StoreDenied"
-        case .full: "StoreFull"
-        case .needsIdentity: "IdentityMissing"
-        case .disk: "DiskFailed"
-        }
     }
 }

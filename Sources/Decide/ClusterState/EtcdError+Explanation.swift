@@ -2,9 +2,9 @@ package import EtcdWire
 
 extension EtcdError {
     /// A call that timed out or reached no member is worth another try, and proves nothing about the cluster.
-    package var reason: String {
-        if Self.tooEarly[self.kind] != nil { return ActionError.tooEarly }
-        return self.mayHaveHappened ? "Unreachable" : "Refused"
+    package var reason: ActionError.Reason {
+        if Self.tooEarly[self.kind] != nil { return .tooEarly }
+        return self.mayHaveHappened ? .unreachable : .refused
     }
 
     /// The server's message, explained where it needs it.

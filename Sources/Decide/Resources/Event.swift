@@ -7,6 +7,9 @@ package struct Event: Sendable, Hashable {
         case warning = "Warning"
     }
 
+    /// The reason of the event that says what a finished restore lost, which commands show.
+    package static let recoverySucceeded = "RecoverySucceeded"
+
     /// The object it is about: `EtcdCluster/orders`.
     package var regarding: String
     /// That object's uid; empty where it was not known.

@@ -22,6 +22,12 @@ extension KubernetesError {
             reason: telling ?? reason, retryAfter: retryAfter ?? seconds)
     }
 
+    /// Whether nothing can be created, because the namespace is being deleted.
+    package var isNamespaceTerminating: Bool { self.reason == "NamespaceTerminating" }
+
+    /// Whether the server, or an admission webhook that names no code of its own, rejects the request as it is.
+    package var isBadRequest: Bool { self.reason == "BadRequest" }
+
     /// Whether a ResourceQuota has no room. The server gives that no reason or cause of its own, only these words.
     package var exceedsQuota: Bool { self.code == .forbidden && self.message.contains("exceeded quota") }
 

@@ -141,7 +141,7 @@ package struct ExternalProbe: Sendable {
             return
         }
         // Listing the alarms takes a Raft entry.
-        observed.alarms = member.status?.errors.contains { $0.contains("alarm:") } == true ? try? await connection.alarms() : []
+        observed.alarms = member.status?.reportsAlarm == true ? try? await connection.alarms() : []
     }
 
     /// Needs no quorum. Nil if another cluster responds.

@@ -217,8 +217,7 @@ extension LiveObserver {
     /// The alarms from the leader. It is asked only when a member reports an alarm, since each request is an entry of the log.
     private func alarms(of observed: ObservedCluster, _ leader: String?) async -> [AlarmMember]? {
         guard let member = observed.member(named: leader) else { return nil }
-        let errors = observed.probes.flatMap { $0.status?.errors ?? [] }
-        guard errors.contains(where: { $0.contains("alarm:") }) else { return [] }
+        guard observed.probes.contains(where: { $0.status?.reportsAlarm == true }) else { return [] }
         let connection = self.connect([member.endpoint], timeout: Self.probeTimeout)
         return try? await connection.alarms()
     }

@@ -43,6 +43,14 @@ extension EtcdError {
         if self.needsLogin { self.code = .unauthenticated }
     }
 
+    /// Whether an answer of etcd's peer API, which is plain text, reports this error.
+    package static func mentions(_ kind: Kind, in body: [UInt8]) -> Bool {
+        String(decoding: body, as: UTF8.self).contains(kind.rawValue)
+    }
+
+    /// Whether etcd's own client library knows the error by its text, and so replaces it with one that has no gRPC code.
+    package var losesCodeInClient: Bool { self.message.hasPrefix("etcdserver: ") && self.kind != .notSupportedForLearner }
+
     /// Maintenance calls return the errors of etcd's inner packages untranslated, with the code `unknown`.
     private static let packagePrefixes = ["etcdserver: mvcc: ", "etcdserver: ", "mvcc: ", "auth: "]
 
@@ -51,4 +59,9 @@ extension EtcdError {
         "user not found": .userNotFound, "revision in header is old": .oldAuthRevision,
         "authentication failed, password was given for no password user": .authFailed,
     ]
+}
+
+extension StatusResponse {
+    /// Whether the member knows of an alarm. etcd lists each among the errors, as `memberID:1 alarm:NOSPACE`.
+    package var reportsAlarm: Bool { self.errors.contains { $0.contains("alarm:") } }
 }

@@ -133,14 +133,13 @@ package struct ClusterMemory: Sendable, Hashable {
     package struct Failure: Sendable, Hashable {
         /// The action, for people: ``Action/retryKey``.
         package var action = ""
-        /// One word in CamelCase.
-        package var reason: String
+        package var reason: ActionError.Reason
         package var message: String
         package var first: Timestamp
         package var last: Timestamp
         package var count: Int
 
-        package init(reason: String, message: String, first: Timestamp, last: Timestamp, count: Int) {
+        package init(reason: ActionError.Reason, message: String, first: Timestamp, last: Timestamp, count: Int) {
             self.reason = reason
             self.message = message
             self.first = first
@@ -150,12 +149,12 @@ package struct ClusterMemory: Sendable, Hashable {
 
         /// Whether etcd refused it only for now. After half a minute it counts as a failure like any other.
         package func isTooEarly(at now: Timestamp) -> Bool {
-            self.reason == ActionError.tooEarly && now - self.first < .seconds(30)
+            self.reason == .tooEarly && now - self.first < .seconds(30)
         }
 
         /// Whether it is not worth another try. A backup store that is away gets ten minutes to come back.
         package func isFinal(at now: Timestamp) -> Bool {
-            self.count >= 3 && (self.reason != ActionError.storeAway || now - self.first >= .seconds(600))
+            self.count >= 3 && (self.reason != .storeAway || now - self.first >= .seconds(600))
         }
     }
 
@@ -201,7 +200,7 @@ package struct ClusterMemory: Sendable, Hashable {
         }
         var before = self.failures[action.retryID]
         // Waiting for a pod is no failed start. The number of those decides which engine is tried next.
-        if action.id.kind == .start, before?.reason == ActionError.tooEarly, error.reason != ActionError.tooEarly {
+        if action.id.kind == .start, before?.reason == .tooEarly, error.reason != .tooEarly {
             before?.count = 0
         }
         self.failures[action.retryID] = Failure(

@@ -25,6 +25,17 @@ package struct Pod: Sendable {
         fileprivate let node: Node
         package var reason: String? { self.node["reason"]?.string }
         package var message: String? { self.node["message"]?.string }
+
+        package var isCompleted: Bool { self.reason == "Completed" }
+        /// Whether it waits for an init container.
+        package var awaitsEarlier: Bool { self.reason == "PodInitializing" }
+        package var isCrashLooping: Bool { self.reason == "CrashLoopBackOff" }
+        /// Whether the kubelet has tried to run it, and could not.
+        package var isFailing: Bool { self.isCrashLooping || Self.startFailures.contains(self.reason ?? "") }
+
+        private static let startFailures: Set<String> = [
+            "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull", "CreateContainerConfigError",
+        ]
     }
 
     package struct ContainerStatus: Sendable {

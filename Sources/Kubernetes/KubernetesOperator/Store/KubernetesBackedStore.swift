@@ -209,7 +209,7 @@ package final class KubernetesBackedStore: Sendable {
     func keep(_ key: String, _ value: [UInt8]?) async throws(EtcdError) {
         do { try await self.records.set(key, value) } catch {
             // With the operator's own namespace goes all that it knew.
-            guard error.reason == "NamespaceTerminating" else { throw EtcdError(error, key) }
+            guard error.isNamespaceTerminating else { throw EtcdError(error, key) }
             self.log.notice("\(key) is kept only in this pod: the operator's namespace is being deleted")
         }
     }
@@ -262,7 +262,7 @@ package final class KubernetesBackedStore: Sendable {
         do throws(KubernetesError) {
             document = try await self.client.create(kind, wanted)
         } catch {
-            if error.reason == "NamespaceTerminating" {
+            if error.isNamespaceTerminating {
                 // The cluster's last snapshot is made all the same.
                 try await self.records.set(write.key, write.value)
                 self.state.withLock { _ = $0.ghosts.insert(write.key) }

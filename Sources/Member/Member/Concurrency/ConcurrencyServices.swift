@@ -76,11 +76,7 @@ extension GRPCStatus {
     fileprivate var asksForAnotherMember: Bool { self == GRPCStatus(.stopped) || self == GRPCStatus(.noLeader) }
     /// The same as etcd's services for elections and locks say it: what their own client was told has lost its code.
     fileprivate var ofClient: GRPCStatus {
-        guard !self.asksForAnotherMember, self.message.hasPrefix("etcdserver: "),
-            self.message != "etcdserver: rpc not supported for learner"
-        else {
-            return self
-        }
+        guard !self.asksForAnotherMember, EtcdError(.unknown, self.message).losesCodeInClient else { return self }
         return GRPCStatus(.unknown, self.message)
     }
 }

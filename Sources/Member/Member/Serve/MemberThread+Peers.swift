@@ -132,11 +132,9 @@ extension MemberThread {
             return .success(.other(MembersResponse(header: self.core.header, members: members.map(EtcdWire.Member.init))))
         case 404: return .failure(.memberNotFound)
         case 412:
-            let text = String(decoding: answer.body, as: UTF8.self)
-            return .failure(text.contains("in sync with leader") ? .learnerNotReady : .memberNotLearner)
+            return .failure(EtcdError.mentions(.learnerNotReady, in: answer.body) ? .learnerNotReady : .memberNotLearner)
         default:
-            let text = String(decoding: answer.body, as: UTF8.self)
-            guard text.contains("user name is empty") else { return .failure(.timedOut) }
+            guard EtcdError.mentions(.userEmpty, in: answer.body) else { return .failure(.timedOut) }
             return .failure(
                 StoreError(
                     code: 7, message: "etcdserver: the leader needs a token to promote: log in, or ask the leader itself"))

@@ -44,7 +44,7 @@ extension ControllerClient {
             object.metadata.name = DerivedName.name(cluster, time.namePart + (number > 1 ? "-\(number)" : ""))
             do {
                 return try await self.create(object)
-            } catch let error as RefusedRequest where error.reason == "AlreadyExists" && number < 1000 {
+            } catch let error as RefusedRequest where error.isAlreadyExisting && number < 1000 {
                 number += 1
             }
         }

@@ -26,6 +26,9 @@ package struct RefusedRequest: Error, Hashable, CustomStringConvertible {
 
     package var description: String { self.message }
 
+    /// Whether the name is taken. Other conflicts have the same code.
+    var isAlreadyExisting: Bool { self.reason == "AlreadyExists" }
+
     /// Whether Kubernetes' service proxy found no pod, or could not connect to it. Only its message tells this from an
     /// operator's own 503.
     package var isFromProxy: Bool {

@@ -102,7 +102,7 @@ struct Restart: ControllerCommand {
         ordered.metadata.resourceVersion = ""
         ordered.metadata.annotations[RestartRequest.annotation] = order.text
         let plan = try await context.client.plan(ordered)
-        if let last = plan.steps.lastIndex(where: { RestartView.restarted(in: $0) != nil }) {
+        if let last = plan.steps.lastIndex(where: { $0.restartedMember != nil }) {
             return Array(plan.steps[...last])
         }
         guard let obstacle = RestartView.obstacle(among: plan.blocked) else {

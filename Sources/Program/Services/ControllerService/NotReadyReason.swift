@@ -27,7 +27,7 @@ struct NotReadyReason: Hashable {
         if let storeProblem {
             obstacles.append(
                 NotReadyReason(
-                    "the controller's state store accepts no writes: \(storeProblem.reason)",
+                    "the controller's state store accepts no writes: \(storeProblem.reason.rawValue)",
                     detail: "the controller's state store: \(storeProblem)"))
         }
         switch standing {

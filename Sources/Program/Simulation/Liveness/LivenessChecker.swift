@@ -59,7 +59,7 @@ struct LivenessChecker {
         if standing.quorate == nil, isAvailable || status.phase == .running { broken.append(.honestStatus) }
         let isDue = status.backup.nextScheduledTime.map { $0 <= now } ?? false
         let isExplained =
-            status.jobs.contains { $0.type == .snapshot } || status.blocked.contains { $0.action.hasPrefix("Snapshot") }
+            status.jobs.contains { $0.type == .snapshot } || status.blocked.contains { ActionVerb(of: $0.action) == .snapshot }
         if standing.quorate != nil, isDue, !isExplained { broken.append(.snapshot) }
         return broken
     }

@@ -283,9 +283,9 @@ struct BucketTests {
     @Test("A failure is final after three tries; where the store is away, after ten minutes")
     func timeout() {
         let first = Timestamp(seconds: 1_795_000_000)
-        var failure = ClusterMemory.Failure(reason: ActionError.storeAway, message: "", first: first, last: first, count: 9)
+        var failure = ClusterMemory.Failure(reason: .storeAway, message: "", first: first, last: first, count: 9)
         #expect(!failure.isFinal(at: first + .seconds(599)) && failure.isFinal(at: first + .seconds(600)))
-        (failure.reason, failure.count) = ("StoreDenied", 2)
+        (failure.reason, failure.count) = (.storeDenied, 2)
         #expect(!failure.isFinal(at: first + .seconds(600)))
         failure.count = 3
         #expect(failure.isFinal(at: first))

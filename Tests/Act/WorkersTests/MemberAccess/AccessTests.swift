@@ -199,7 +199,7 @@ struct AccessTests {
             EtcdError(.unknown, "auth: user not found"), EtcdError(.permissionDenied, "etcdserver: permission denied"),
             EtcdError(.unauthenticated, "etcdserver: invalid auth token"),
         ] {
-            #expect(error.needsUser && !error.mayHaveHappened && error.reason == "Refused", "\(error)")
+            #expect(error.needsUser && !error.mayHaveHappened && error.reason == .refused, "\(error)")
             #expect(error.explanation.contains("authentication is enabled"))
         }
         for error in [

@@ -34,7 +34,7 @@ struct NotReadyReasonTests {
 
     @Test("Strangers hear that the store takes no changes, and only others what it said")
     func store() {
-        let problem = StoreProblem(reason: "NoSpace", message: "hunter2 is full", since: Timestamp(seconds: 1))
+        let problem = StoreProblem(reason: .noSpace, message: "hunter2 is full", since: Timestamp(seconds: 1))
         let all = NotReadyReason.all(holdsLease: nil, storeProblem: problem, isAlone: false, standing: .waits)
         #expect(all.map(\.summary) == ["the controller's state store accepts no writes: NoSpace"])
         #expect(all.map(\.detail) == ["the controller's state store: hunter2 is full"])

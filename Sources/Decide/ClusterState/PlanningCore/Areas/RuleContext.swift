@@ -124,6 +124,13 @@ package struct RuleContext<State> {
                 unblockedWhen: until, isTransient: isTransient))
     }
 
+    /// The same for an action that another rule or a command looks for.
+    package mutating func block(
+        _ verb: ActionVerb, _ reason: String, until: String, since: Timestamp? = nil, isTransient: Bool = false
+    ) {
+        self.block(verb.rawValue, reason, until: until, since: since, isTransient: isTransient)
+    }
+
     /// Asks for a fresh read of the other site's store, and says in the status what is waiting for it.
     package mutating func awaitSource(_ reason: String, until: String, isTransient: Bool = false) {
         self.output.awaitsSource = true
@@ -287,7 +294,7 @@ extension BackupRules {
 
 extension RestoreRules {
     package mutating func forgetUnrestorableFailures() {
-        self.uniqueState().memory.failures = self.memory.failures.filter { $0.value.reason != ActionError.unrestorable }
+        self.uniqueState().memory.failures = self.memory.failures.filter { $0.value.reason != .unrestorable }
     }
 
     package mutating func cancelRestoreJob() { self.cancel(.restore) }

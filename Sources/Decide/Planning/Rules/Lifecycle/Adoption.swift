@@ -147,7 +147,7 @@ extension MembershipRules {
 
 extension RuleContext {
     /// The name of what waits, in `status.blocked`.
-    static var takeOver: String { "Take over" }
+    static var takeOver: String { ActionVerb.takeOver.rawValue }
 
     var isAdopting: Bool { self.status.activeAdoption != nil }
 }

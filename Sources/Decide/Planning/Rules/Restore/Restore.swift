@@ -159,7 +159,7 @@ extension RestoreRules {
         case .missing(let message):
             let without = kept.isEmpty ? "the cluster starts empty" : "the cluster starts with the retained data"
             self.block(
-                "Bootstrap", "spec.bootstrap.restore is not possible: \(message)",
+                .bootstrap, "spec.bootstrap.restore is not possible: \(message)",
                 until: "the snapshot is available; or spec.bootstrap.restore is removed, and \(without)")
             return self.wait(message, for: .seconds(1))
         }
@@ -182,7 +182,7 @@ extension RestoreRules {
             return self.act(action, why: why)
         case .missing(let message):
             self.block(
-                "Bootstrap", "the backups of an earlier \(self.name) cannot be restored: \(message)",
+                .bootstrap, "the backups of an earlier \(self.name) cannot be restored: \(message)",
                 until: "they can; or you \(self.cluster.howTo(.restore(from: self.storePath), "choose the data with "))")
             return self.wait(message, for: .seconds(1))
         }
@@ -317,7 +317,7 @@ extension RestoreRules {
             self.undoSources.isEmpty ? "" : "; \(self.cluster.howTo(.undoRestore, "", " brings back the old members' data"))"
         let remedy = "\(self.cluster.howTo(.planRestore, "", " plans another restore"))\(undo)"
         if var request = self.openRestores.first(where: { $0.metadata.name == self.restoration?.request }) {
-            request.status.reason = ActionError.unrestorable
+            request.status.reason = ActionError.Reason.unrestorable.rawValue
             self.write(request, .failed, "\(failure). No member is running: \(remedy).")
         }
         self.block("Restore", failure, until: remedy)
@@ -374,11 +374,11 @@ extension RestoreRules {
             if let failure = self.memory.failures[action.retryID], let name = restoration.request {
                 // Other failures may pass, so they end only a restore whose request was deleted.
                 let isWanted = self.input.requests.restores.contains { $0.metadata.name == name && $0.isWanted }
-                if failure.reason == ActionError.unrestorable || !isWanted && failure.isFinal(at: self.now) {
+                if failure.reason == .unrestorable || !isWanted && failure.isFinal(at: self.now) {
                     return self.fail(restoration, because: failure.message)
                 }
                 // They were readable before the members stopped, so their hosts or disks may be back soon.
-                if failure.reason == ActionError.lastWritesUnreadable {
+                if failure.reason == .lastWritesUnreadable {
                     let plan = self.cluster.howTo(.planRestore, "", " plans a restore of what remains")
                     self.block("Restore", failure.message, until: "they can; or \(plan)", since: failure.first)
                 }
@@ -424,7 +424,7 @@ extension RestoreRules {
         // No restore's report names it where the spec asked.
         let aside = restoration.request == nil ? restoration.movedAside : []
         let kept = aside.isEmpty ? "" : " The previous data is in \(aside.joined(separator: ", "))."
-        self.event("RecoverySucceeded", "Cluster \(String(clusterID, radix: 16)): \(loss)\(kept)")
+        self.event(Event.recoverySucceeded, "Cluster \(String(clusterID, radix: 16)): \(loss)\(kept)")
         self.state.running = nil
         return self.wait(
             "The restored member is the leader. The cluster now scales up to \(self.spec.replicas).", for: .milliseconds(10))

@@ -177,7 +177,7 @@ extension MembershipRules {
         }
         let failures = self.memory.failures.filter { id, failure in
             id.kind == .start && id.subjects.contains(name) && failure.count >= 3 && since.map { failure.last > $0 } != false
-                && ["StartFailed", "EngineMissing"].contains(failure.reason)
+                && [.startFailed, .engineMissing].contains(failure.reason)
         }
         return failures.values.map(\.message).min()
     }

@@ -99,7 +99,7 @@ package struct Context: Sendable {
 
     /// The event of a cluster's newest restore. Events are not listed by time, and outlive a deleted cluster.
     static func lastRecovery(in events: [Event], uid: String) -> Event? {
-        events.filter { $0.reason == "RecoverySucceeded" && $0.uid == uid }.max { $0.lastSeen < $1.lastSeen }
+        events.filter { $0.reason == Event.recoverySucceeded && $0.uid == uid }.max { $0.lastSeen < $1.lastSeen }
     }
 }
 

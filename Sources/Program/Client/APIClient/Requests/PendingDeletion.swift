@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Platform
 package import Resources
 
@@ -55,14 +56,14 @@ package struct PendingDeletion: Sendable {
 
 extension EtcdCluster {
     /// What its deletion waits for, and cannot have now.
-    package var deletionObstacle: BlockedAction? { self.status.blocked.first { $0.action == "Delete" } }
+    package var deletionObstacle: BlockedAction? { self.status.blocked.first { $0.isFor(.delete) } }
 
     fileprivate var deletionStep: String {
         if let obstacle = self.deletionObstacle { return "\(obstacle.reason); blocked until \(obstacle.unblockedWhen)" }
         guard self.spec.external == nil else { return "stopping its backups; its members keep running" }
         let running = self.status.members.count { $0.pid != nil }
         guard running > 0 else { return "all members have stopped" }
-        let first = self.status.operation?.step == "Snapshot" ? "a final snapshot is taken, then there are " : ""
+        let first = self.status.operation?.step == Operation.Step.snapshot.rawValue ? "a final snapshot is taken, then there are " : ""
         return "\(first)\(Human.count(running, "member")) to stop"
     }
 }
