@@ -6,19 +6,19 @@ extension Rules {
         "EtcdError+Kind.swift", "KubernetesError+Status.swift", "LegacyStatus.swift", "UsageError.swift",
     ]
 
-    /// No logic reads prose: no message is searched for words, and no failure's reason is compared with a literal. The rule goes
-    /// by the names of variables, so it finds only the usual forms.
+    /// No logic reads prose: no message is searched for words, and no reason is compared with a literal. The rule goes by the
+    /// names of variables, so it finds only the usual forms.
     static func prose(_ file: SourceFile) -> [Complaint] {
         guard file.isSwift, file.module != nil, !Self.textReaders.contains(where: { file.path.hasSuffix("/\($0)") }) else {
             return []
         }
         let messages: Set<String> = ["message", "description", "why", "summary", "title", "remedy", "unblockedWhen"]
         let searches: Set<String> = ["contains", "hasPrefix", "hasSuffix", "firstRange", "ranges", "replacing"]
-        let failures: Set<String> = ["error", "failure", "problem", "event", "job", "status"]
         let comparisons = [" == \"", " != \""]
         return zip(file.code.words, file.code.words.dropFirst()).compactMap { owner, member -> Complaint? in
             let isSearch = messages.contains(owner.text) && searches.contains(member.text)
-            let isCompared = messages.contains(member.text) || member.text == "reason" && failures.contains(owner.text)
+            // A type may interpret its own reason, such as one that Kubernetes sent.
+            let isCompared = messages.contains(member.text) || member.text == "reason" && owner.text != "self"
             guard isSearch || isCompared, file.text[member.bytes.startIndex - 1] == UInt8(ascii: ".") else { return nil }
             let rest = file.text[member.end...]
             guard let opening = (isSearch ? ["(\"", "(of: \""] : comparisons).first(where: { rest.starts(with: $0.utf8) }) else {
@@ -46,7 +46,9 @@ struct ProseTests {
         (#"if error.message.contains("not found") {}"#, false),
         (#"let at = why.firstRange(of: "because")"#, false),
         (#"if $0.summary == "Nothing to do." {}"#, false),
+        (#"events.filter { $0.reason == "Refused" }"#, false),
         (#"if error.reason == .refused {}"#, true),
+        (#"var isCompleted: Bool { self.reason == "Completed" }"#, true),
         (#"if message.hasSuffix(".") || $0.message == "" {}"#, true),
         (#"// error.message.contains("not found")"#, true),
         (#"if path.hasPrefix("status") {}"#, true),
