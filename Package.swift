@@ -70,8 +70,8 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Drills", "CPages EtcdWire Platform Resources"),
         Module(
             "Simulation",
-            "ClusterState Codecs Controller Drills EtcdFiles EtcdWire MemberCore Planning Platform Raft Resources Runtimes",
-            "StateStore Store WALArchive Logging"),
+            "Backups ClusterState Codecs Controller Drills EtcdFiles EtcdWire MemberCore Planning Platform Raft Resources",
+            "Runtimes StateStore Store WALArchive Logging"),
         Module(
             "Client",
             "Backups ClusterState Codecs ControlPlane Drills EtcdWire KubernetesClient Network ObjectRecovery Platform",
@@ -171,7 +171,7 @@ let tests: KeyValuePairs<String, [Module]> = [
     ],
     "Program": [
         Module("DrillsTests", "Drills EtcdWire Platform Resources Store TestSupport", exclude: ["Linearizability/Histories"]),
-        Module("SimulationTests", "ClusterState Platform Resources Simulation StateStore TestSupport"),
+        Module("SimulationTests", "ClusterState Controller Platform Resources Simulation StateStore TestSupport"),
         Module(
             "ClientTests",
             "Backups CLITestSupport Client ClusterState Planning PlanningTestSupport Platform Recovery Resources Runtimes",
@@ -202,7 +202,7 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module(
             "ExecutorFixtures",
             "Backups ClusterState Codecs Controller EtcdFiles EtcdWire FakeBackupStore Planning PlanningTestSupport Platform",
-            "Recovery Resources Runtimes StateStore Store TestSupport WALArchive Workers"),
+            "Recovery Resources Runtimes StateStore Store TestSupport WALArchive Workers Logging"),
         Module("FakeBackupStore", "Backups Platform"),
         Module("FakeKubernetes", "KubernetesClient Platform"),
         Module(

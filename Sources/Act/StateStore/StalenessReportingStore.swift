@@ -13,7 +13,7 @@ package struct StalenessReportingStore: ForwardingStore {
         cluster.status.conditions.removeAll { $0.kind == .statusStored }
         cluster.status.conditions.append(
             Condition(
-                type: ConditionKind.statusStored.rawValue, status: .false, reason: ConditionReason(problem.reason),
+                type: ConditionKind.statusStored.rawValue, status: .false, reason: ConditionReason(problem.reason.rawValue),
                 message: "This data may be stale. The controller's state store accepts no writes: \(problem)",
                 observedGeneration: cluster.metadata.generation, lastTransitionTime: problem.since))
         if cluster.status.phase == .running { cluster.status.phase = .degraded }

@@ -69,9 +69,9 @@ package enum ClusterMode: Sendable, Hashable {
         switch (self, action.id.kind) {
         case (.adopting, let kind) where !kind.traits.isAllowedWhileAdopting:
             throw ActionError(
-                action: action.description, reason: "NotAllowed", message: "not allowed while the cluster is being adopted")
+                action: action.description, reason: .notAllowed, message: "not allowed while the cluster is being adopted")
         case (.external(let allowed), let kind) where !allowed.contains(kind):
-            throw ActionError(action: action.description, reason: "NotAllowed", message: "not allowed on an external cluster")
+            throw ActionError(action: action.description, reason: .notAllowed, message: "not allowed on an external cluster")
         case (.managed, _), (.adopting, _), (.external, _): return
         }
     }

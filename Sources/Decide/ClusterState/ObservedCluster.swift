@@ -144,7 +144,7 @@ package struct MemberProbe: Sendable, Hashable {
     package var isRefusal = false
     /// Whether it refuses because etcd's users are on, and the controller is none.
     package var needsUser = false
-    /// Whether it was seen to reach a quorum all the same; see ``LiveExecutor``.
+    /// Whether it was seen to reach a quorum all the same; see ``MemberReader``.
     package var reachesQuorum = false
     /// Whether the controller's credentials are at fault. A member without a quorum cannot check a password, so it refuses the
     /// right one too.

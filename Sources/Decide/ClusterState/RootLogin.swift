@@ -49,7 +49,7 @@ package struct RootPasswords: Sendable, CustomStringConvertible, CustomReflectab
     /// - Parameter place: Where it stands, for people.
     package static func read(_ bytes: [UInt8], from place: String) throws(ActionError) -> String {
         func refusal(_ reason: String) -> ActionError {
-            ActionError(action: "Password", reason: "BadPassword", message: "\(place) \(reason)")
+            ActionError(action: "Password", reason: .badPassword, message: "\(place) \(reason)")
         }
         guard let text = String(saved: bytes) else { throw refusal(notSavedAsUTF8) }
         var password = Array(text.utf8)

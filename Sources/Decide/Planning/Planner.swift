@@ -12,27 +12,27 @@ package enum Planner {
     package static func plan(_ start: DecisionInput) -> Plan {
         let recorded = start.recordingRetentionRequests
         let (before, after) = (DecisionBuilder(start), DecisionBuilder(recorded))
-        var plan = self.simulate(recorded)
+        var removals: [PendingRemovalReport] = []
         var sentences: [String] = []
         let requested = after.removals(requestedSince: before)
         if RetentionPause(start.cluster, start.cluster.status, start.observed) == nil {
-            plan.pendingRemovals = requested
+            removals = requested
             if !requested.isEmpty { sentences.append("Backups will be removed at once, as requested.") }
         } else if !requested.isEmpty {
             sentences.append("Retention is paused. When it resumes, backups will be removed at once, as requested.")
         }
         let deferred = after.pendingRemovals
-        plan.pendingRemovals += deferred
         if !deferred.isEmpty {
             sentences.append("\(requested.isEmpty ? "Backups" : "Others") will be removed after a grace period.")
         }
-        if !sentences.isEmpty, plan.summary == RuleResult.idle.why { plan.summary = "No step is due now." }
+        var plan = self.simulate(recorded, removesBackups: !sentences.isEmpty)
+        plan.pendingRemovals = removals + deferred
         if let ignored = decide(start.forPlan).status.conditions[.requestIgnored] { sentences.append(ignored.message) }
         plan.summary = ([plan.summary] + sentences).joined(separator: " ")
         return plan
     }
 
-    private static func simulate(_ start: DecisionInput) -> Plan {
+    private static func simulate(_ start: DecisionInput, removesBackups: Bool) -> Plan {
         var input = start.forPlan
         var model = ModelCluster(name: start.cluster.metadata.name, observed: start.observed, status: start.cluster.status)
         model.trustsSources = true
@@ -113,7 +113,7 @@ package enum Planner {
         }
         var summary = self.summary(steps, blocked, incomplete, isAsFile: synced?.status != .false) + (warning ?? "")
         if steps.isEmpty, blocked.isEmpty, incomplete == nil, synced?.status != .false {
-            summary = self.pending(input.cluster.status.conditions) ?? summary
+            summary = self.pending(input.cluster.status.conditions) ?? (removesBackups ? "No step is due now." : summary)
         }
         if start.cluster.status.activeAdoption == nil, start.cluster.adoptee != nil, !steps.isEmpty,
             start.observed.adopted?.members.isEmpty == false, start.cluster.metadata.deletionTimestamp == nil

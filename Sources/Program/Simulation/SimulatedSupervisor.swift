@@ -37,7 +37,7 @@ private struct SimulatedSupervisor: ClusterSupervisor {
     func perform(
         _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
     ) async throws -> Outcome {
-        let lost = ActionError(action: action.description, reason: "Unreachable", message: "no reply")
+        let lost = ActionError(action: action.description, reason: .unreachable, message: "no reply")
         let verdict = await self.world.meet(action.description)
         if verdict == .diesBefore { throw lost }
         let before = await self.world.standing
@@ -89,7 +89,9 @@ private struct SimulatedSupervisor: ClusterSupervisor {
         await self.live.catchUp(with: cluster, observed, among: objects, mayAct: mayAct)
     }
 
-    func idlePause(after input: DecisionInput, _ decision: Decision) -> Duration? { self.live.idlePause(after: input, decision) }
+    func idlePause(after input: DecisionInput, _ decision: Decision) -> Duration? {
+        self.live.idlePause(after: input, decision)
+    }
 
     func supervise(_ work: BackgroundWork, for cluster: EtcdCluster, _ observed: ObservedCluster) async -> Bool {
         await self.live.supervise(work, for: cluster, observed)

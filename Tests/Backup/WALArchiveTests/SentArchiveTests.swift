@@ -422,7 +422,7 @@ struct SentArchiveTests {
         let (bucket, disk, clock) = (OneBucket(), SimulatedDisk(seed: 1), SystemClock())
         bucket.isAway(true)
         let everywhere = BackupDisk(disk, stores: bucket, scratch: "/scratch")
-        let executor = LiveExecutor(
+        let executor = LiveSupervisors(
             runtime: ProcessRuntime(disk: disk, clock: clock), connector: FakeConnector(),
             archives: LogArchives(disk: everywhere, clock: clock), clock: clock, disk: everywhere, buckets: bucket)
         var metadata = ObjectMeta(name: "orders")
@@ -439,7 +439,7 @@ struct SentArchiveTests {
         let error = await #expect(throws: ActionError.self) {
             try await executor.perform(.resolveTarget(question), on: cluster)
         }
-        #expect(error?.reason == ActionError.storeAway, "\(error?.message ?? "")")
+        #expect(error?.reason == .storeAway, "\(error?.message ?? "")")
     }
 
     @Test("A moment that has not arrived in the bucket yet can be restored from here")

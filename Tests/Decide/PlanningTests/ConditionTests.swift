@@ -47,7 +47,7 @@ struct ConditionTests {
     @Test("What failed and is not wanted any more is no trouble")
     func changeOfMind() throws {
         var play = Self.settled(3)
-        let error = ActionError(action: "AddLearner", reason: "EngineMissing", message: "no etcd 3.5 on this host")
+        let error = ActionError(action: "AddLearner", reason: .engineMissing, message: "no etcd 3.5 on this host")
         play.memory.record(error, of: .moveLeader(to: "orders-9", id: 9, leader: ""), at: play.now)
         play.step()
         #expect(Self.condition("Degraded", play.status)?.reason == "EngineMissing")

@@ -145,7 +145,7 @@ struct EngineChangeTests {
             let action = try #require(decision.action)
             guard case .start(let starts) = action else { break }
             engines.append(starts[0].engine.type)
-            play.memory.record(ActionError(action: "Start", reason: "EngineMissing", message: ""), of: action, at: play.now)
+            play.memory.record(ActionError(action: "Start", reason: .engineMissing, message: ""), of: action, at: play.now)
         }
         #expect(engines == [.etcd, .native, .etcd])
     }
@@ -158,7 +158,7 @@ struct EngineChangeTests {
         let action = decision.action
         #expect(action?.name == "Restart")
         if let action {
-            let error = ActionError(action: action.description, reason: "EngineMissing", message: "no quorate")
+            let error = ActionError(action: action.description, reason: .engineMissing, message: "no quorate")
             play.memory.record(error, of: action, at: play.now)
         }
         let next = decide(play.input)

@@ -86,7 +86,7 @@ struct LatestPointTests {
         Self.request(in: &play) { $0.namesLatest = true }
         #expect(play.run { $0.actionNames.contains("Restore") })
         play.memory.record(
-            ActionError(action: "Restore", reason: ActionError.lastWritesUnreadable, message: "unreadable"),
+            ActionError(action: "Restore", reason: .lastWritesUnreadable, message: "unreadable"),
             of: try #require(play.actions.last { $0.id.kind == .restore }), at: play.now)
         #expect(decide(play.input).status.blocked.contains { $0.unblockedWhen.contains("quorate restore orders") })
     }

@@ -80,7 +80,7 @@ struct ReleaseTests {
         let first = decide(play.input)
         let action = try #require(first.action)
         #expect(action.description.hasSuffix(" to shorten its WAL"))
-        let error = ActionError(action: "Restart", reason: "EngineMissing", message: "no etcd")
+        let error = ActionError(action: "Restart", reason: .engineMissing, message: "no etcd")
         play.memory.record(error, of: action, at: play.now)
         play.step()
         #expect(play.actions.isEmpty && play.status.blocked.contains { $0.reason == "no etcd" })

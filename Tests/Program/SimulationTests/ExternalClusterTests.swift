@@ -95,7 +95,7 @@ struct ExternalClusterTests {
         ]
         for action in actions {
             let error = await #expect(throws: ActionError.self) { try await supervisor.perform(action, on: cluster) { _ in } }
-            #expect(error?.reason == "NotAllowed")
+            #expect(error?.reason == .notAllowed)
         }
     }
 }

@@ -21,7 +21,8 @@ extension Rules {
             let isCompared = messages.contains(member.text) || member.text == "reason" && owner.text != "self"
             guard isSearch || isCompared, file.text[member.bytes.startIndex - 1] == UInt8(ascii: ".") else { return nil }
             let rest = file.text[member.end...]
-            guard let opening = (isSearch ? ["(\"", "(of: \""] : comparisons).first(where: { rest.starts(with: $0.utf8) }) else {
+            guard let opening = (isSearch ? ["(\"", "(of: \""] : comparisons).first(where: { rest.starts(with: $0.utf8) })
+            else {
                 return nil
             }
             // Punctuation is a matter of layout, such as whether a sentence has its full stop.

@@ -95,7 +95,7 @@ struct LifecycleBucket: BackupStores {
     func secret(_ name: SecretName) throws(BackupError) -> [String: String] { ["identity": self.identityFile] }
 }
 
-/// What `LiveExecutor` needs of members to take snapshots and to release a store. `ModelCluster` does everything else.
+/// What `LiveSupervisors` needs of members to take snapshots and to release a store. `ModelCluster` does everything else.
 final class LifecycleMembers: Runtime, EtcdConnector {
     private static let refusal = RuntimeError(.refused, "members are changed in the model")
 

@@ -144,7 +144,7 @@ struct Play {
 
     private mutating func perform(_ action: Action) {
         if self.failing.contains(action.id.kind) {
-            let error = ActionError(action: action.description, reason: "Other", message: "injected")
+            let error = ActionError(action: action.description, reason: .other, message: "injected")
             return self.memory.record(error, of: action, at: self.now)
         }
         do {

@@ -238,14 +238,14 @@ package final class ClusterAuthorities: CertificateAuthorities {
     ) async throws(ActionError) -> ClientCertificate {
         guard name != MemberSecurity.peerName else {
             throw ActionError(
-                action: "Certify", reason: "Refused", message: "\(name) is reserved for members: choose another name")
+                action: "Certify", reason: .refused, message: "\(name) is reserved for members: choose another name")
         }
         guard let tls = cluster.effective.spec.tls, tls.client == nil else {
             let why =
                 cluster.spec.tls == nil
                 ? "the cluster uses plaintext: add tls: {} to its spec"
                 : "spec.tls.client names your own certificates: get this one from their issuer"
-            throw ActionError(action: "Certify", reason: "Refused", message: why)
+            throw ActionError(action: "Certify", reason: .refused, message: why)
         }
         let now = self.clock.now()
         var issued: ClientCertificate?
@@ -445,7 +445,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
             defer { try? file.close() }
             return try file.read(at: 0, count: 1 << 20)
         } catch {
-            throw ActionError(action: "Certificates", reason: "Unreadable", message: error.description)
+            throw ActionError(action: "Certificates", reason: .unreadable, message: error.description)
         }
     }
 
@@ -477,12 +477,12 @@ package final class ClusterAuthorities: CertificateAuthorities {
     }
 
     private static func unreadable(_ error: ObjectStoreError) -> ActionError {
-        ActionError(action: "Certificates", reason: "StoreFailed", message: "the CAs: \(error)")
+        ActionError(action: "Certificates", reason: .storeFailed, message: "the CAs: \(error)")
     }
 
     private func make<Value>(_ body: () throws(CertificateError) -> Value) throws(ActionError) -> Value {
         do throws(CertificateError) { return try body() } catch {
-            throw ActionError(action: "Certificates", reason: "CertificatesFailed", message: error.message)
+            throw ActionError(action: "Certificates", reason: .certificatesFailed, message: error.message)
         }
     }
 }

@@ -26,7 +26,7 @@ extension ClusterAuthorities {
 
     private func wantedPassword(of cluster: EtcdCluster) async throws(ActionError) -> String {
         guard let auth = cluster.spec.auth else {
-            throw ActionError(action: "Password", reason: "NoPassword", message: "the cluster has no spec.auth")
+            throw ActionError(action: "Password", reason: .noPassword, message: "the cluster has no spec.auth")
         }
         if let place = auth.rootPasswordSecret {
             let secret = try await self.secret(place.name, of: cluster, insteadOf: "spec.auth.rootPasswordFile")

@@ -49,14 +49,14 @@ package struct NamedSecret: Sendable {
         // What stands there already may be anything, and this is for a shell.
         let names = permitted.filter { isLabel($0, isLowercase: true) } + [cluster]
         throw ActionError(
-            action: "Secret", reason: "NotPermitted",
+            action: "Secret", reason: .notPermitted,
             message: "\(self.place) does not permit \(cluster) to connect to an etcd with it. To permit it, someone who may "
                 + "write the Secret runs:  kubectl -n \(self.namespace) annotate --overwrite secret \(self.name) "
                 + "\(Self.permission)=\(names.joined(separator: ","))")
     }
 
     package static func unreadable(_ message: String) -> ActionError {
-        ActionError(action: "Secret", reason: "Unreadable", message: message)
+        ActionError(action: "Secret", reason: .unreadable, message: message)
     }
 }
 
@@ -70,7 +70,7 @@ extension ClusterAuthorities {
     ) async throws(ActionError) -> NamedSecret {
         guard let readSecret else {
             throw ActionError(
-                action: "Secret", reason: "NoSecrets",
+                action: "Secret", reason: .noSecrets,
                 message: "this controller does not run on Kubernetes, and reads no Secrets: give \(field)")
         }
         let namespace = cluster.metadata.namespace

@@ -194,7 +194,7 @@ extension LiveObserver {
             member.isAsked = response != nil || entry.name.isEmpty || responses.contains { $0.status == nil }
             return member
         }
-        guard responses.contains(where: { $0.status?.errors.contains { $0.contains("alarm:") } ?? false }) else {
+        guard responses.contains(where: { $0.status?.reportsAlarm == true }) else {
             return seen.alarms = observed.alarms ?? []
         }
         let endpoint = leader?.endpoint ?? responses.first { $0.status != nil }?.endpoint

@@ -48,7 +48,7 @@ extension ClusterReconciler {
         let probe = supervisor.storeProbe(for: action, on: cluster)
         self.jobs.start(action, as: kind, on: cluster, probe: probe) { [mayAct, objects] progress in
             func failure(_ message: String) -> Result<Outcome, ActionError> {
-                .failure(ActionError(action: action.description, reason: "Other", message: message))
+                .failure(ActionError(action: action.description, reason: .other, message: message))
             }
             // The job may have been queued for long.
             guard mayAct() else { return failure("this controller is no longer the leader") }
@@ -126,8 +126,8 @@ extension ClusterReconciler {
     private func report(
         _ error: ActionError, of action: Action, before: ClusterMemory.Failure?, on cluster: EtcdCluster
     ) async {
-        let isEarly = error.reason == ActionError.tooEarly
-        guard isEarly || before?.message == error.message && before?.reason != ActionError.tooEarly else {
+        let isEarly = error.reason == .tooEarly
+        guard isEarly || before?.message == error.message && before?.reason != .tooEarly else {
             return await self.record(
                 PendingEvent(.warning, "\(action.name)Failed", "\(action.description): \(error.message)"), on: cluster)
         }

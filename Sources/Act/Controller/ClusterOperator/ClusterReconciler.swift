@@ -149,7 +149,9 @@ package final class ClusterReconciler: Sendable {
 
     /// Stores what has changed in an external cluster's shared policy, before anything acts on it.
     private func recordPolicy(_ cluster: EtcdCluster, _ supervisor: any ClusterSupervisor) async throws -> EtcdCluster {
-        guard let policy = await supervisor.sharePolicy(of: cluster), policy != cluster.status.backup.policy else { return cluster }
+        guard let policy = await supervisor.sharePolicy(of: cluster), policy != cluster.status.backup.policy else {
+            return cluster
+        }
         var cluster = cluster
         cluster.status.backup.policy = policy
         do throws(ObjectStoreError) {
@@ -204,7 +206,9 @@ package final class ClusterReconciler: Sendable {
 
     /// Stores the requests, the status and the events of a decision.
     /// - Returns: The cluster with the new status. Its measurements may be stored only later.
-    private func store(_ decision: inout Decision, ending leftovers: Requests, on stored: EtcdCluster) async throws -> EtcdCluster {
+    private func store(
+        _ decision: inout Decision, ending leftovers: Requests, on stored: EtcdCluster
+    ) async throws -> EtcdCluster {
         var cluster = stored
         cluster.status = decision.status
         try await self.end(leftovers, "it was requested for an earlier cluster of this name")
@@ -220,7 +224,8 @@ package final class ClusterReconciler: Sendable {
     }
 
     /// The lease is renewed and the WAL archived while the state store fails, but only as the stored status says.
-    private func continueUnstored(_ decision: Decision, _ observed: ObservedCluster, _ turn: Turn, after error: any Error) async {
+    private func continueUnstored(_ decision: Decision, _ observed: ObservedCluster, _ turn: Turn, after error: any Error) async
+    {
         var work = BackgroundWork(turn.cluster, ClusterPaths(turn.cluster), observed)
         work.heartbeat = decision.work.heartbeat
         if self.mayAct() { await turn.supervisor.supervise(work, for: turn.cluster, observed) }

@@ -85,17 +85,17 @@ extension CompactingStore {
         do throws(EtcdError) {
             _ = try await self.client.range(RangeRequest(key: Array(self.prefix.utf8), limit: 1))
         } catch {
-            if error.code != .canceled { self.note("Unreachable", "it does not respond: \(error)") }
+            if error.code != .canceled { self.note(.unreachable, "it does not respond: \(error)") }
             return
         }
         guard let alarms = await self.alarms() else {
-            return self.state.withLock { if $0.problem?.reason == "Unreachable" { $0.problem = nil } }
+            return self.state.withLock { if $0.problem?.reason == .unreachable { $0.problem = nil } }
         }
         if alarms.contains(where: { $0.alarm == .noSpace }) {
-            self.note("NoSpace", "it has reached its quota, and has a NOSPACE alarm")
+            self.note(.noSpace, "it has reached its quota, and has a NOSPACE alarm")
             _ = await self.winSpace()
         } else if let alarm = alarms.first(where: { $0.alarm != .none }) {
-            self.note("Alarm", "it has the alarm \(alarm.alarm): a member's data is damaged")
+            self.note(.alarm, "it has the alarm \(alarm.alarm): a member's data is damaged")
         } else {
             self.state.withLock { $0.problem = nil }
         }
@@ -144,7 +144,7 @@ extension CompactingStore {
             let (revision, isShared) = try await self.survey()
             if isShared {
                 self.note(
-                    "NoSpace",
+                    .noSpace,
                     "it has reached its quota, and also holds other keys: compact it, defragment its members, and "
                         + "then run `etcdctl alarm disarm`")
                 return false
@@ -166,7 +166,7 @@ extension CompactingStore {
             self.log.notice("the state store was out of space: compacted it, defragmented it, and disarmed NOSPACE")
             return true
         } catch {
-            self.note("NoSpace", "it has reached its quota, and no space could be freed: \(error)")
+            self.note(.noSpace, "it has reached its quota, and no space could be freed: \(error)")
             return false
         }
     }

@@ -5,13 +5,18 @@ internal import Synchronization
 
 /// Why the controller's store does not take what it is given.
 package struct StoreProblem: Error, Hashable, CustomStringConvertible {
-    /// One word in CamelCase: `NoSpace`, `Unreachable`.
-    package var reason: String
+    package enum Reason: String, Sendable {
+        case noSpace = "NoSpace"
+        case unreachable = "Unreachable"
+        case alarm = "Alarm"
+    }
+
+    package var reason: Reason
     /// What a person should know or do.
     package var message: String
     package var since: Timestamp
 
-    package init(reason: String, message: String, since: Timestamp) {
+    package init(reason: Reason, message: String, since: Timestamp) {
         self.reason = reason
         self.message = message
         self.since = since
@@ -104,7 +109,7 @@ package final class CompactingStore: Sendable {
             return response
         } catch {
             if error.isNoSpace {
-                self.note("NoSpace", "\(error)")
+                self.note(.noSpace, "\(error)")
                 // Whoever tries again finds room.
                 _ = await self.winSpace()
             }
@@ -123,7 +128,7 @@ package final class CompactingStore: Sendable {
         if isMuch { self.isFull.signal() }
     }
 
-    func note(_ reason: String, _ message: String) {
+    func note(_ reason: StoreProblem.Reason, _ message: String) {
         let now = self.clock.now()
         let isNew = self.state.withLock { state in
             let before = state.problem?.reason == reason ? state.problem : nil

@@ -42,7 +42,7 @@ extension CertificateReader {
     }
 
     package func rootPasswords(of cluster: EtcdCluster) async throws(ActionError) -> RootPasswords {
-        throw ActionError(action: "Password", reason: "NoPasswords", message: "no passwords can be read here")
+        throw ActionError(action: "Password", reason: .noPasswords, message: "no passwords can be read here")
     }
 }
 
@@ -103,7 +103,7 @@ package struct NoAuthorities: CertificateAuthorities {
     package init() {}
 
     private static let missing = ActionError(
-        action: "Certificates", reason: "NoAuthorities", message: "no certificates can be issued here")
+        action: "Certificates", reason: .noAuthorities, message: "no certificates can be issued here")
 
     package func list(of cluster: EtcdCluster) throws(ActionError) -> [AuthorityStatus] { [] }
     package func make(for cluster: EtcdCluster, ends: Timestamp, signs: Bool) throws(ActionError) { throw Self.missing }

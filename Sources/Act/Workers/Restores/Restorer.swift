@@ -257,7 +257,7 @@ package struct Restorer: Sendable {
     private static func unreadLastWrites(_ skipped: [SkippedSurvivor]) -> ActionError {
         let causes = skipped.map { "; \($0.path): \($0.cause)" }.joined()
         return ActionError(
-            action: "Restore", reason: ActionError.lastWritesUnreadable,
+            action: "Restore", reason: .lastWritesUnreadable,
             message: "the last acknowledged writes cannot be read from a majority of the old members\(causes)")
     }
 
@@ -289,7 +289,7 @@ package struct Restorer: Sendable {
             options.lastSeen = max(options.lastSeen, resolved.highestRevision)
             return built
         } catch let error as RecoveryError where error.code != .disk {
-            throw ActionError(action: "Restore", reason: ActionError.unrestorable, message: error.description)
+            throw ActionError(action: "Restore", reason: .unrestorable, message: error.description)
         }
     }
 }

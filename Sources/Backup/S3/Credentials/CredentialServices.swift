@@ -46,7 +46,7 @@ struct CredentialServices {
         let domain = S3Address.domain(of: self.region)
         let endpoint = self.files.profile.endpoint(of: "sts", environment: self.files.environment)?.url
         guard let url = S3Address.parse(endpoint ?? "https://sts.\(self.region).\(domain)"),
-            url.scheme == "https" || S3Address.isLoopback(url.name)
+            url.scheme == "https" || isLoopbackHost(url.name)
         else { throw CredentialsError("the STS endpoint must be an https URL: set AWS_ENDPOINT_URL_STS") }
         let form: [(String, String?)] = [
             ("Action", action), ("Version", "2011-06-15"), ("RoleArn", role.arn),
@@ -86,9 +86,9 @@ struct CredentialServices {
         let relative = self.files.variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI").map { "http://169.254.170.2\($0)" }
         guard let uri = relative ?? self.files.variable("AWS_CONTAINER_CREDENTIALS_FULL_URI") else { return nil }
         // Plaintext goes only to this host, and to the addresses that AWS reserves for its agents.
-        let agents = ["169.254.170.2", "169.254.170.23", "[fd00:ec2::23]"]
+        let agents = ["169.254.170.2", "169.254.170.23", "fd00:ec2::23"]
         guard let url = S3Address.parse(String(uri.prefix { $0 != "?" })),
-            url.scheme == "https" || S3Address.isLoopback(url.name) || agents.contains(url.name)
+            url.scheme == "https" || isLoopbackHost(url.name) || agents.contains(url.name)
         else { throw CredentialsError("the container credentials URI must use https, a loopback address, or AWS's agent") }
         var token = self.files.variable("AWS_CONTAINER_AUTHORIZATION_TOKEN")
         if let file = self.files.variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE") { token = try self.files.text(file) }

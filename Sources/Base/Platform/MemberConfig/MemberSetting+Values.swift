@@ -52,12 +52,10 @@ func urlList(_ text: String) throws(MemberSetting.Expected) -> [String] {
 }
 
 private func isURL(_ text: String) -> Bool {
-    let schemes = [("http://", false), ("https://", false), ("unix://", true), ("unixs://", true)]
-    guard let (scheme, isPath) = schemes.first(where: { text.hasPrefix($0.0) }) else { return false }
-    let rest = text.dropFirst(scheme.count)
-    guard !isPath else { return !rest.isEmpty }
-    guard let colon = rest.lastIndex(of: ":"), UInt16(rest[rest.index(after: colon)...]) != nil else { return false }
-    return colon > rest.startIndex && !rest.contains { $0 == "/" || $0.isWhitespace }
+    let (scheme, rest) = URLParts.splitScheme(text)
+    if scheme == "unix" || scheme == "unixs" { return !rest.isEmpty }
+    guard scheme == "http" || scheme == "https", let url = URLParts(text) else { return false }
+    return !url.isPortOnly && url.port != nil && url.path.isEmpty && !text.contains(where: \.isWhitespace)
 }
 
 func initialMembers(_ text: String) throws(MemberSetting.Expected) -> [MemberConfiguration.InitialMember] {

@@ -58,7 +58,7 @@ extension BackupWriterState {
 
     private var unarchivedLastWrite: BackupFinding? {
         guard self.status.hibernation?.step == .archiving,
-            let block = self.status.blocked.first(where: { $0.action == "Hibernate" })
+            let block = self.status.blocked.first(where: { $0.isFor(.hibernate) })
         else { return nil }
         return BackupFinding(
             .lastWriteNotArchived, "the backups are not known to have the last write: \(block.reason)")

@@ -56,11 +56,11 @@ extension ModelCluster {
     private mutating func remove(_ manifest: SnapshotManifest, _ action: Action) throws(ActionError) {
         guard let index = self.snapshots.firstIndex(where: { $0.name == manifest.name }) else {
             throw ActionError(
-                action: action.description, reason: "SnapshotNotFound", message: "\(manifest.name): no such snapshot")
+                action: action.description, reason: .snapshotNotFound, message: "\(manifest.name): no such snapshot")
         }
         guard self.snapshots.count > 1 else {
             throw ActionError(
-                action: action.description, reason: "Refused", message: "\(manifest.name): is the last good snapshot")
+                action: action.description, reason: .refused, message: "\(manifest.name): is the last good snapshot")
         }
         self.snapshots.remove(at: index)
     }
@@ -77,7 +77,7 @@ extension ModelCluster {
         default: return
         }
         guard let node = self.nodes.first(where: { members.contains($0.place.name) && self.isCut($0) }) else { return }
-        throw ActionError(action: action.name, reason: "Unreachable", message: "\(node.place.host ?? "") does not respond")
+        throw ActionError(action: action.name, reason: .unreachable, message: "\(node.place.host ?? "") does not respond")
     }
 
     /// With its users on, etcd refuses what it lets only some of them do.
@@ -166,7 +166,7 @@ extension ModelCluster {
     private mutating func takeOver(_ process: FoundProcess, as member: String) throws(ActionError) {
         guard self[node: member] == nil else { return }
         guard let index = self.nodes.firstIndex(where: { $0.isForeign && $0.pid != nil && $0.found == process }) else {
-            throw ActionError(action: "TakeOver", reason: "Refused", message: "\(process.name) is no longer running")
+            throw ActionError(action: "TakeOver", reason: .refused, message: "\(process.name) is no longer running")
         }
         self.nodes[index].place.name = member
         self.nodes[index].isForeign = false
@@ -178,12 +178,12 @@ extension ModelCluster {
 
     private mutating func start(_ start: MemberStart) throws(ActionError) {
         guard var node = self[node: start.name] else {
-            throw ActionError(action: "Start", reason: "Other", message: "\(start.name) has not been provisioned")
+            throw ActionError(action: "Start", reason: .other, message: "\(start.name) has not been provisioned")
         }
         guard node.pid == nil else { return }
         let release = Self.release(of: start.engine)
         if case .issued(let trust) = start.options.security?.peerFiles, node.certificates?.trust != trust {
-            throw ActionError(action: "Start", reason: "StartFailed", message: "ca-\(trust).pem: no such file or directory")
+            throw ActionError(action: "Start", reason: .startFailed, message: "ca-\(trust).pem: no such file or directory")
         }
         node.use(start.options.security)
         node.isRefusing = false
@@ -191,7 +191,7 @@ extension ModelCluster {
         case (.present, _):
             let isRemoved = self.agreements.contains { $0.id == node.clusterID && $0.removed.contains(node.memberID) }
             guard !isRemoved else {
-                throw ActionError(action: "Start", reason: "StartFailed", message: "the member has been permanently removed")
+                throw ActionError(action: "Start", reason: .startFailed, message: "the member has been permanently removed")
             }
             try self.refuse(release, on: node)
         case (_, .new):
@@ -241,7 +241,7 @@ extension ModelCluster {
             })
         else {
             throw ActionError(
-                action: "Start", reason: "StartFailed", message: "cannot fetch cluster info from peer urls: member not listed")
+                action: "Start", reason: .startFailed, message: "cannot fetch cluster info from peer urls: member not listed")
         }
         self.agreements[index].entries[entry].name = node.place.name
         node.clusterID = self.agreements[index].id
@@ -252,7 +252,7 @@ extension ModelCluster {
     private mutating func retire(_ member: String, _ label: String, _ now: Timestamp) throws(ActionError) -> String? {
         guard let node = self[node: member] else { return nil }
         guard node.pid == nil else {
-            throw ActionError(action: "Retire", reason: "Refused", message: "\(member) still runs")
+            throw ActionError(action: "Retire", reason: .refused, message: "\(member) still runs")
         }
         let host = node.place.host.map { "\($0):" } ?? ""
         let path = "\(host)\(self.dataDirectory)/removed/\(member)-\(label)-\(self.movedAside.count)"
@@ -348,7 +348,7 @@ extension ModelCluster {
         guard let node = self[node: labels.member], node.pid != nil, !node.isHung,
             let agreement = self.agreements.first(where: { $0.id == node.clusterID })
         else {
-            throw ActionError(action: "TakeSnapshot", reason: "Unreachable", message: "\(labels.member) does not respond")
+            throw ActionError(action: "TakeSnapshot", reason: .unreachable, message: "\(labels.member) does not respond")
         }
         var labels = labels
         if labels.externalClusterID == nil { labels.clusterID = String(agreement.id, radix: 16) }
@@ -369,11 +369,11 @@ extension ModelCluster {
 
 extension Action {
     func refused(_ message: String) -> ActionError {
-        ActionError(action: self.name, reason: "Refused", message: message)
+        ActionError(action: self.name, reason: .refused, message: message)
     }
 
     fileprivate var unreachable: ActionError {
-        ActionError(action: self.name, reason: "Unreachable", message: "etcdserver: request timed out")
+        ActionError(action: self.name, reason: .unreachable, message: "etcdserver: request timed out")
     }
 }
 

@@ -26,7 +26,7 @@ extension ModelCluster {
     func refuse(_ release: String, on node: Node) throws(ActionError) {
         let level = EtcdLevel(release) ?? EtcdLevel(3, 5)
         func refused(_ message: String) -> ActionError {
-            ActionError(action: "Start", reason: "StartFailed", message: message)
+            ActionError(action: "Start", reason: .startFailed, message: message)
         }
         if let version = self.agreements.first(where: { $0.id == node.clusterID })?.version, level < version {
             throw refused("invalid downgrade; server version is lower than determined cluster version")

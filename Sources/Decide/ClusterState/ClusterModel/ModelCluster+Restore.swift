@@ -8,11 +8,11 @@ extension ModelCluster {
     mutating func restore(_ member: String, _ uri: String?, _ options: RestoreOptions) throws(ActionError) {
         guard var node = self[node: member], node.pid == nil, node.data == .empty else {
             throw ActionError(
-                action: "Restore", reason: "Refused", message: "\(member) is not provisioned, is running, or already has data")
+                action: "Restore", reason: .refused, message: "\(member) is not provisioned, is running, or already has data")
         }
         let snapshot = self.snapshots.first { $0.uri == uri }
         if options.staged == nil || self.losesStagedData, let uri, snapshot?.sha256 != options.sha256 {
-            throw ActionError(action: "Restore", reason: ActionError.unrestorable, message: "\(uri): no such snapshot")
+            throw ActionError(action: "Restore", reason: .unrestorable, message: "\(uri): no such snapshot")
         }
         let old = self.agreement(aside: options.aside) ?? options.lostCluster.flatMap { self.agreement($0.id) }
         self.joinNew(&node, [InitialMember(name: member, peerURL: node.place.peerURL)], token: options.token)

@@ -126,14 +126,6 @@ package enum MetricText {
         seconds < 1 ? "\(Self.number(seconds * 1000)) ms" : "\(Self.number(seconds)) s"
     }
 
-    /// `512 KiB`, `1.5 GiB`
-    package static func bytes(_ count: Double) -> String {
-        var (value, unit) = (count / 1024, 0)
-        let units = ["KiB", "MiB", "GiB", "TiB"]
-        while value >= 1023.5, unit < units.count - 1 { (value, unit) = (value / 1024, unit + 1) }
-        return "\(Self.number(value)) \(units[unit])"
-    }
-
     /// `40 minutes`, `7 hours`, `3 days`
     static func span(_ seconds: Double) -> String {
         let (minutes, hours) = (seconds / 60, seconds / 3600)

@@ -28,7 +28,7 @@ extension TroubleKind {
             return view.forecast({ $0.databaseBytes }, end: { $0.quotaBytes }, besides: fragmented) { member, growth, end in
                 FoundTrouble(
                     reason: "QuotaForecast",
-                    message: "The database of \(member) grows by \(MetricText.bytes(growth)) an hour, and will reach "
+                    message: "The database of \(member) grows by \(Human.bytes(growth)) an hour, and will reach "
                         + "its quota in \(MetricText.span(end)), at \(now + .seconds(Int64(end))). \(next)",
                     members: [member], value: end)
             }
@@ -61,7 +61,7 @@ extension TroubleKind {
                 reason: "FreePages",
                 message:
                     "\(MetricText.percent(worst.value)) of the database of \(worst.member) is free pages "
-                    + "(\(MetricText.bytes(bytes))), which is usual after many deleted keys were compacted. "
+                    + "(\(Human.bytes(bytes))), which is usual after many deleted keys were compacted. "
                     + "\(quota)\(next)",
                 members: free.names, value: worst.value)
         })
@@ -75,14 +75,14 @@ extension TroubleKind {
             if let least = full.min(by: { $0.history.free < $1.history.free }), view.values.names.contains(least.member) {
                 return FoundTrouble(
                     reason: "LittleSpace",
-                    message: "The volume of \(least.member) has \(MetricText.bytes(least.history.free)) left. A member "
+                    message: "The volume of \(least.member) has \(Human.bytes(least.history.free)) left. A member "
                         + "that runs out of space exits. \(next)",
                     members: full.map(\.member), value: least.history.free)
             }
             return view.forecast({ $0.diskUsedBytes }, end: { $0.diskBytes }) { member, growth, end in
                 FoundTrouble(
                     reason: "SpaceForecast",
-                    message: "The volume of \(member) fills by \(MetricText.bytes(growth)) an hour, and will be full in "
+                    message: "The volume of \(member) fills by \(Human.bytes(growth)) an hour, and will be full in "
                         + "\(MetricText.span(end)), at \(view.input.now + .seconds(Int64(end))). \(next)",
                     members: [member], value: end)
             }
@@ -98,7 +98,7 @@ extension TroubleKind {
             let count = view.input.cluster.spec.options.snapshotCount
             return FoundTrouble(
                 reason: "LargeLog",
-                message: "The WAL of \(worst.member) takes \(MetricText.bytes(worst.value)); about 320 MiB is usual. "
+                message: "The WAL of \(worst.member) takes \(Human.bytes(worst.value)); about 320 MiB is usual. "
                     + "Members keep the entries since their last Raft snapshot, which they take every \(count) "
                     + "entries. If values are large, lower spec.options.snapshotCount. Otherwise see why old "
                     + "segments are not purged: "

@@ -19,7 +19,7 @@ extension DecisionBuilder {
             } else if action.canBeAbandoned, job.idleTime >= self.stallTimeout(of: job) {
                 self.cancelJob(kind)
                 let message = "cancelled after \(job.idleTime.components.seconds) s without progress"
-                let error = ActionError(action: action.description, reason: ActionError.stalled, message: message)
+                let error = ActionError(action: action.description, reason: .stalled, message: message)
                 self.recordFailure(error, of: action)
                 self.event("\(action.name)Failed", "\(action.description): \(message)", .warning)
             } else {
@@ -101,7 +101,7 @@ extension RestoreRules {
     mutating func awaitRestoredData() -> RuleResult? {
         guard let job = self.jobs[.restore], !job.action.canBeAbandoned else { return nil }
         if self.cluster.metadata.deletionTimestamp != nil {
-            self.block("Delete", "the restored member's data is being written", until: "it completes", isTransient: true)
+            self.block(.delete, "the restored member's data is being written", until: "it completes", isTransient: true)
         }
         return self.wait("\(job.action.description) is running.", for: Self.jobInterval)
     }

@@ -14,7 +14,7 @@ extension Conditions {
         }
         if self.status.phase == .deleting, self.status.hasOldMembers {
             let message =
-                self.status.blocked.first { $0.action == "Delete" }.map {
+                self.status.blocked.first { $0.isFor(.delete) }.map {
                     "\($0.reason). It continues when: \($0.unblockedWhen)"
                 }
             return self.make(

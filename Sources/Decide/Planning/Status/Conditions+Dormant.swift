@@ -14,7 +14,7 @@ extension Conditions {
         return wasHibernated ? self.make(type, .false, .notHibernated, "") : nil
     }
 
-    private var hibernationBlock: BlockedAction? { self.status.blocked.first { ["Hibernate", "Wake"].contains($0.action) } }
+    private var hibernationBlock: BlockedAction? { self.status.blocked.first { $0.isFor(.hibernate) || $0.isFor(.wake) } }
 
     func standbyReady() -> Condition? {
         guard self.status.isDormant, let standby = self.status.standby else { return nil }

@@ -44,12 +44,12 @@ extension Conditions {
 
     /// Whether the cluster cannot become what its spec says before this is done. Backups and maintenance wait without that.
     static func concernsMembers(_ blocked: BlockedAction) -> Bool {
-        let actions = [
-            "Everything", "Bootstrap", "Provision", "Start", "Restart", "AddMember", "AddLearner", "Promote", "Replace",
-            "RemoveMember", "Move", "Stop", "Change members", "IssueCertificates", "UpdatePeerURL", "Delete",
-            DecisionBuilder.takeOver,
-        ]
-        return actions.contains { blocked.action == $0 || blocked.action.hasPrefix("\($0) ") }
+        switch ActionVerb(of: blocked.action) {
+        case .everything, .bootstrap, .provision, .start, .restart, .addMember, .addLearner, .promote, .replace, .removeMember,
+            .move, .stop, .changeMembers, .issueCertificates, .updatePeerURL, .delete, .takeOver:
+            true
+        case .snapshot, .hibernate, .wake, .release, nil: false
+        }
     }
 
     func allMembersReady() -> Condition {

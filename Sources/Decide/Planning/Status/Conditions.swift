@@ -69,7 +69,9 @@ package final class Conditions {
         if let member = self.builder.memberHoldingUpQuorum {
             return self.make(.available, .false, ConditionReason(member.disruption.rawValue), self.outageCause)
         }
-        if let failure = self.failure { return self.make(.available, .false, ConditionReason(failure.reason), failure.message) }
+        if let failure = self.failure {
+            return self.make(.available, .false, ConditionReason(failure.reason.rawValue), failure.message)
+        }
         if self.status.phase == .quorumLost { return self.make(.available, .false, .quorumLost, self.outageCause) }
         let reason: ConditionReason = self.status.clusterID == nil ? .creating : "NoLeader"
         return self.make(.available, .false, reason, self.outageCause)
@@ -85,7 +87,7 @@ package final class Conditions {
     /// condition yet.
     private var failure: ClusterMemory.Failure? {
         self.builder.memory.sortedFailures.last { failure in
-            failure.reason == "EngineMissing" || failure.count >= 3 && !failure.isTooEarly(at: self.builder.now)
+            failure.reason == .engineMissing || failure.count >= 3 && !failure.isTooEarly(at: self.builder.now)
         }
     }
 
@@ -100,7 +102,9 @@ package final class Conditions {
             }
             return self.make(.degraded, .true, .unhealthyMembers, names.joined(separator: "; "))
         }
-        if let failure = self.failure { return self.make(.degraded, .true, ConditionReason(failure.reason), failure.message) }
+        if let failure = self.failure {
+            return self.make(.degraded, .true, ConditionReason(failure.reason.rawValue), failure.message)
+        }
         if self.status.readyReplicas < self.builder.desiredReplicas {
             return self.make(
                 .degraded, .true, .tooFewMembers,

@@ -103,8 +103,8 @@ extension EtcdCluster {
 
     /// Blocked actions that go on by themselves, and those that somebody has asked to wait.
     private func expects(_ blocked: BlockedAction) -> Bool {
-        blocked.goesOnByItself || self.spec.paused && blocked.action == "Everything"
-            || self.spec.backup?.suspend == true && blocked.action == "Snapshot"
+        blocked.goesOnByItself || self.spec.paused && blocked.isFor(.everything)
+            || self.spec.backup?.suspend == true && blocked.isFor(.snapshot)
     }
 }
 

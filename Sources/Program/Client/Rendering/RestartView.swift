@@ -3,24 +3,18 @@ package import Resources
 
 /// What an order to restart members will do, and how far it is.
 package enum RestartView {
-    /// The member that a step restarts; nil where it does something else.
-    package static func restarted(in step: PlanStep) -> String? {
-        let words = step.action.split(separator: " ")
-        return words.count > 1 && words[0] == "Restart" ? String(words[1]) : nil
-    }
-
     /// What keeps members from being restarted.
     package static func obstacle(among blocked: [BlockedAction]) -> BlockedAction? {
-        blocked.first { $0.action.hasPrefix("Restart") } ?? blocked.first { $0.action.hasPrefix("Everything") }
+        blocked.first { ActionVerb(of: $0.action) == .restart } ?? blocked.first { ActionVerb(of: $0.action) == .everything }
     }
 
     /// - Parameter steps: Up to the last restart.
     package static func lines(_ steps: [PlanStep], of cluster: EtcdCluster, style: Style = .plain) -> [String] {
-        let members = steps.compactMap(self.restarted)
+        let members = steps.compactMap(\.restartedMember)
         var table = TextTable(header: ["STEP", "ACTION", "MAY FAIL", "WHY"])
         table.rows = steps.enumerated().map { index, step in
             // The member itself is away meanwhile.
-            let spare = step.toleranceBefore - (self.restarted(in: step) == nil ? 0 : 1)
+            let spare = step.toleranceBefore - (step.restartedMember == nil ? 0 : 1)
             return [
                 .init(String(index + 1)), .init(step.action), spare < 0 ? .init("no quorum", .yellow) : .init(String(spare)),
                 .init(step.why),

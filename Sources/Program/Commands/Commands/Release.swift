@@ -120,7 +120,7 @@ struct Release: ControllerCommand {
         let deadline = context.clock.uptime() + Self.timeout
         var progress = Progress(context: context, title: cluster.reference)
         while let seen = try await context.client.current(cluster) {
-            let obstacle = seen.status.blocked.first { $0.action == "Release" }
+            let obstacle = seen.status.blocked.first { $0.isFor(.release) }
             progress.show("Releasing", obstacle?.reason ?? "")
             guard context.clock.uptime() < deadline else {
                 guard obstacle == nil else {

@@ -38,7 +38,7 @@ final class ModelExecutor: ModelSupervisor {
             guard let fault = state.fault, fault.kind == action.id.kind else {
                 return try state.model.perform(action, now: self.clock.now())
             }
-            if fault.effect == .fails { throw ActionError(action: action.description, reason: "Other", message: "injected") }
+            if fault.effect == .fails { throw ActionError(action: action.description, reason: .other, message: "injected") }
             if fault.kind == .resolveTarget { return .resolved(.refused("injected")) }
             var copy = state.model
             return try copy.perform(action, now: self.clock.now())

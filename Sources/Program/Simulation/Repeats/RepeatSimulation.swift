@@ -88,7 +88,8 @@ private struct ModelController {
         self.executor = ModelExecutor(story.model, clock: self.clock)
         self.objects = ObjectStore(SimulatedStore(World(clock: self.clock), isFaulty: false))
         self.reconciler = ClusterReconciler(
-            objects: self.objects, supervisors: SupervisorTable(model: self.executor), clock: self.clock, baseDirectory: Runner.baseDirectory,
+            objects: self.objects, supervisors: SupervisorTable(model: self.executor), clock: self.clock,
+            baseDirectory: Runner.baseDirectory,
             requests: ClusterReconciler.listedRequests(self.objects), zones: { _ in .utc }, mayAct: { true },
             log: Logger(label: "simulation") { _ in SwiftLogNoOpLogHandler() }, jobExecutor: self.jobs)
         var metadata = ObjectMeta(name: Scenario.cluster)

@@ -22,9 +22,9 @@ struct AdoptedObservationTests {
         return EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: spec)
     }
 
-    private static func executor(_ old: OldCluster, isJoined: Bool = false) -> LiveExecutor {
+    private static func executor(_ old: OldCluster, isJoined: Bool = false) -> LiveSupervisors {
         let (disk, clock) = (SimulatedDisk(seed: 1), SystemClock())
-        return LiveExecutor(
+        return LiveSupervisors(
             runtime: OneMember(isThere: isJoined), connector: old, archives: LogArchives(disk: disk, clock: clock),
             authorities: OldAccess(), clock: clock, disk: disk)
     }

@@ -182,7 +182,7 @@ struct BucketExecutorTests {
 private struct Machine {
     let directory: String
     let bucket = HandsBucket()
-    private let executor: LiveExecutor
+    private let executor: LiveSupervisors
     var cluster: EtcdCluster
 
     init() async throws {
@@ -198,7 +198,7 @@ private struct Machine {
         }
         var settings = ProcessRuntime.Settings()
         settings.portDirectory = "\(self.directory)/ports"
-        self.executor = LiveExecutor(
+        self.executor = LiveSupervisors(
             runtime: ProcessRuntime(disk: disk, clock: clock, settings: settings),
             connector: FakeConnector(status: status, image: try await Self.image()),
             archives: LogArchives(disk: disk, clock: clock), clock: clock,
@@ -235,7 +235,7 @@ private struct Machine {
         question.stagesData = true
         let outcome = try await self.perform(.resolveTarget(question))
         guard case .resolved(.restorable(let resolved)) = outcome else {
-            throw ActionError(action: "ResolveTarget", reason: "Test", message: "\(outcome)")
+            throw ActionError(action: "ResolveTarget", reason: .other, message: "\(outcome)")
         }
         return resolved
     }
@@ -252,7 +252,7 @@ private struct Machine {
             cluster: "orders", uid: "u1", clusterID: "", member: "orders-1", takenAt: SystemClock().now())
         let outcome = try await self.perform(.takeSnapshot(name: name, labels: labels, endpoint: "http://127.0.0.1:1"))
         guard case .snapshot(let manifest) = outcome else {
-            throw ActionError(action: "TakeSnapshot", reason: "Test", message: "\(outcome)")
+            throw ActionError(action: "TakeSnapshot", reason: .other, message: "\(outcome)")
         }
         return manifest
     }

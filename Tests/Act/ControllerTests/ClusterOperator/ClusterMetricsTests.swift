@@ -236,7 +236,7 @@ struct ClusterMetricsTests {
         #expect(play.run { $0.isSettled })
         play.requests.snapshots = [EtcdSnapshot(metadata: ObjectMeta(name: "s"), spec: EtcdSnapshotSpec(clusterRef: "orders"))]
         play.memory.failures[ActionID(.takeSnapshot, ["s"])] = ClusterMemory.Failure(
-            reason: "Refused", message: "disk full", first: play.now, last: play.now, count: 3)
+            reason: .refused, message: "disk full", first: play.now, last: play.now, count: 3)
         #expect(play.run { $0.requests.snapshots.isEmpty })
         for _ in 0..<3 { play.step() }
         #expect(play.status.backup.failedSnapshots == 1)

@@ -37,7 +37,8 @@ struct ControllerTests {
         spec.replicas = 1
         let made = try await objects.create(EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: spec))
         let controller = ClusterController(
-            client: store, supervisors: SupervisorTable(model: ModelHands()), clock: clock, baseDirectory: "/", zones: { _ in nil },
+            client: store, supervisors: SupervisorTable(model: ModelHands()), clock: clock, baseDirectory: "/",
+            zones: { _ in nil },
             metrics: ControllerMetrics(registry), log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let elected = try await store.put(PutRequest(key: Array(ObjectKey.election.utf8), value: [1])).header.revision
         let term = Leadership(

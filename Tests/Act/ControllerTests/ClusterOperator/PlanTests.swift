@@ -188,7 +188,7 @@ struct ClusterModeTests {
         let error = await #expect(throws: ActionError.self) {
             try await site.executor.perform(.enableAuthentication(via: []), on: cluster)
         }
-        #expect(error?.reason == "NotAllowed")
+        #expect(error?.reason == .notAllowed)
         try await site.store.close()
     }
 }

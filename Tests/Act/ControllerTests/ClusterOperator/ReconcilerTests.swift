@@ -12,7 +12,7 @@ import Testing
 @testable import Planning
 
 /// A model cluster whose snapshots take as long as the test wants: they report the progress that it sends, until it finishes.
-private final class SlowHands: ActionExecutor {
+private final class SlowHands: ModelSupervisor {
     let clock = TestClock()
     let model = Mutex(ModelCluster(name: "orders"))
     let reports = AsyncStream.makeStream(of: ActionProgress.self)
@@ -61,7 +61,8 @@ struct ReconcilerTests {
             self.objects = ObjectStore(self.store)
             self.executor = SlowHands()
             self.reconciler = ClusterReconciler(
-                objects: self.objects, executor: self.executor, clock: self.executor.clock, baseDirectory: "/",
+                objects: self.objects, supervisors: SupervisorTable(model: self.executor), clock: self.executor.clock,
+                baseDirectory: "/",
                 requests: ClusterReconciler.listedRequests(self.objects), zones: { _ in nil }, mayAct: { true },
                 log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
             var spec = EtcdClusterSpec()
@@ -113,7 +114,7 @@ struct ReconcilerTests {
             try await waitUntil("it is reported") { bench.executor.reported.load(ordering: .sequentiallyConsistent) > part }
             try await bench.turn(after: .seconds(8))
         }
-        let progress = "streaming: 50 % (2.0 MiB of 4.0 MiB), 128 KiB/s, about 16 s left"
+        let progress = "streaming: 50 % (2 MiB of 4 MiB), 128 KiB/s, about 16 s left"
         #expect(try await bench.snapshot()?.status.message == "\(progress), from orders-1")
         let job = try #require(try await bench.cluster().status.jobs.first)
         #expect(
@@ -173,7 +174,7 @@ struct ReconcilerTests {
         let bench = try await Bench()
         let message = ["no answer within 7 seconds", "no answer within 7 seconds", "disk full"]
         bench.executor.failures.withLock { failures in
-            failures = message.map { ActionError(action: "TakeSnapshot", reason: "Unreachable", message: $0) }.reversed()
+            failures = message.map { ActionError(action: "TakeSnapshot", reason: .unreachable, message: $0) }.reversed()
         }
         try await bench.ask()
         #expect(try await bench.turns { $0?.status.phase == .failed })
@@ -249,7 +250,7 @@ struct ReconcilerTests {
         for _ in 0..<20 { _ = try await bench.reconciler.reconcile("default", "orders") }
         let full = ObjectStore(FullStore(store: bench.store))
         let reconciler = ClusterReconciler(
-            objects: full, executor: bench.executor, clock: bench.executor.clock, baseDirectory: "/",
+            objects: full, supervisors: SupervisorTable(model: bench.executor), clock: bench.executor.clock, baseDirectory: "/",
             requests: ClusterReconciler.listedRequests(full), zones: { _ in nil }, mayAct: { true },
             log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         bench.executor.model.withLock { $0.change("orders-1") { $0.pid = nil } }

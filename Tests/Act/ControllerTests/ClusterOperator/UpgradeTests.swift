@@ -16,10 +16,10 @@ import Testing
 struct UpgradeTests {
     private static let clock = SystemClock()
 
-    private static func executor(_ disk: SimulatedDisk) -> LiveExecutor {
+    private static func executor(_ disk: SimulatedDisk) -> LiveSupervisors {
         var settings = ProcessRuntime.Settings()
         settings.clusterID = { LogIdentity.clusterID(ofData: $0, disk) }
-        return LiveExecutor(
+        return LiveSupervisors(
             runtime: ProcessRuntime(disk: disk, clock: self.clock, settings: settings), connector: FakeConnector { _ in [] },
             store: { place in
                 DirectorySnapshotStore(path: place.path, disk: disk) { path, _ throws(BackupError) in

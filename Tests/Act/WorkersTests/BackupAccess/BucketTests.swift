@@ -202,7 +202,7 @@ struct BucketTests {
         ]
         for (code, reason) in codes {
             let condition = ready(code, since: 60)
-            #expect(condition?.status == .unknown && condition?.reason == reason)
+            #expect(condition?.status == .unknown && condition?.reason.rawValue == reason)
             #expect(condition?.message.hasPrefix("s3://b: no") == true)
         }
     }

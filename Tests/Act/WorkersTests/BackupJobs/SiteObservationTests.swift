@@ -27,7 +27,7 @@ import WALArchive
     /// The result of a new controller's first round.
     private func observe(_ cluster: EtcdCluster) async throws -> SiteObservation {
         let (disk, clock) = (RealDisk(), SystemClock())
-        let executor = LiveExecutor(
+        let executor = LiveSupervisors(
             runtime: ProcessRuntime(disk: disk, clock: clock, settings: ProcessRuntime.Settings()), connector: FakeConnector(),
             archives: LogArchives(disk: disk, clock: clock), clock: clock, disk: disk, boundsStoreWaits: false)
         return try #require(await executor.beginTurn(cluster).site)

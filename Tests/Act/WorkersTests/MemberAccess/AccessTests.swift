@@ -285,7 +285,7 @@ struct AccessTests {
         var spec = EtcdClusterSpec()
         spec.auth = auth
         let (disk, clock) = (SimulatedDisk(seed: 1), SystemClock())
-        let executor = LiveExecutor(
+        let executor = LiveSupervisors(
             runtime: OneMember(), connector: connector, archives: LogArchives(disk: disk, clock: clock), clock: clock,
             disk: disk)
         return await executor.observe(EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: spec))

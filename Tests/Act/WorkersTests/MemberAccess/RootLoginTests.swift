@@ -20,7 +20,7 @@ struct RootLoginTests {
         return EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: spec)
     }
 
-    private static func executor(_ etcd: FakeUsers, _ passwords: Passwords) -> LiveExecutor {
+    private static func executor(_ etcd: FakeUsers, _ passwords: Passwords) -> LiveSupervisors {
         let (disk, clock) = (SimulatedDisk(seed: 1), SystemClock())
         let connector = FakeConnector(
             status: { _ throws(EtcdError) in
@@ -34,7 +34,7 @@ struct RootLoginTests {
                 try etcd.admit(user)
                 return RangeResponse()
             })
-        return LiveExecutor(
+        return LiveSupervisors(
             runtime: OneMember(), connector: connector, archives: LogArchives(disk: disk, clock: clock),
             authorities: passwords, clock: clock, disk: disk)
     }

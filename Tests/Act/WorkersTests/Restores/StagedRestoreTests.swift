@@ -146,7 +146,7 @@ struct StagedRestoreTests {
 private final class LostSite {
     let disk = FaultyRenames()
     private let directory: TemporaryDirectory
-    let executor: LiveExecutor
+    let executor: LiveSupervisors
     let cluster: EtcdCluster
     private let log: WriteAheadLog
     private var otherSurvivors: [String] = []
@@ -161,7 +161,7 @@ private final class LostSite {
         self.directory = directory
         var settings = ProcessRuntime.Settings()
         settings.portDirectory = "\(path)/ports"
-        self.executor = LiveExecutor(
+        self.executor = LiveSupervisors(
             runtime: ProcessRuntime(disk: disk, clock: clock, settings: settings), connector: FakeConnector(),
             archives: LogArchives(disk: disk, clock: clock), clock: clock, disk: disk, boundsStoreWaits: false)
         var metadata = ObjectMeta(name: "orders")

@@ -23,7 +23,7 @@ struct LargeDatabaseTests {
         try await self.world.run(for: .seconds(75))
     }
 
-    private func supervisor() throws -> ClusterSupervisor {
+    private func supervisor() throws -> LiveSupervisor {
         try #require(self.world.controller).executor.supervisor(of: self.world.stored.cluster)
     }
 

@@ -30,11 +30,11 @@ struct FailureTests {
 
     @Test("What etcd does not take yet is asked for again twice a second, without growing pauses and without alarm")
     func tooEarly() throws {
-        #expect(Self.unhealthy.reason == ActionError.tooEarly)
-        #expect(EtcdError(.unknown, "etcdserver: no leader").reason != ActionError.tooEarly)
+        #expect(Self.unhealthy.reason == .tooEarly)
+        #expect(EtcdError(.unknown, "etcdserver: no leader").reason != .tooEarly)
         // The cluster's version follows that of its members.
         let target = EtcdError(.invalidArgument, "etcdserver: invalid downgrade target version")
-        #expect(target.reason == ActionError.tooEarly)
+        #expect(target.reason == .tooEarly)
         var (play, maybe) = Self.growing()
         let action = try #require(maybe)
         var tries = 0
@@ -74,13 +74,14 @@ struct FailureTests {
         var (play, maybe) = Self.growing()
         let action = try #require(maybe)
         let error = ActionError(
-            action: action.description, reason: ActionError.tooEarly, message: "etcdserver: unhealthy cluster")
+            action: action.description, reason: .tooEarly, message: "etcdserver: unhealthy cluster")
         for _ in 0..<70 {
             play.memory.record(error, of: action, at: play.now)
             play.now = play.now + .milliseconds(500)
         }
         let decision = decide(play.input)
-        #expect(decision.status.conditions.first { $0.type == "Degraded" }?.reason.rawValue == ActionError.tooEarly)
+        #expect(
+            decision.status.conditions.first { $0.type == "Degraded" }?.reason.rawValue == ActionError.Reason.tooEarly.rawValue)
         #expect(decision.requeueAfter > .seconds(1))
     }
 
@@ -89,7 +90,7 @@ struct FailureTests {
         var play = Play(replicas: 3)
         #expect(play.run { $0.isSettled })
         let action = Action.defragment(member: "orders-2", endpoint: "")
-        let error = ActionError(action: action.description, reason: "Unreachable", message: "no answer within 600 seconds")
+        let error = ActionError(action: action.description, reason: .unreachable, message: "no answer within 600 seconds")
         for count in 1...3 {
             play.memory.record(error, of: action, at: play.now)
             let decision = decide(play.input)
@@ -147,7 +148,7 @@ struct FailureTests {
         var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         let labels = DecisionBuilder(play.input).snapshotLabels(member: "orders-1")
-        let error = ActionError(action: "TakeSnapshot", reason: "StoreFull", message: "the bucket is full")
+        let error = ActionError(action: "TakeSnapshot", reason: .storeFull, message: "the bucket is full")
         for number in 0..<20 {
             play.memory.record(error, of: .takeSnapshot(name: "s\(number)", labels: labels, endpoint: ""), at: play.now)
         }
@@ -169,7 +170,7 @@ struct FailureTests {
             if let action = decision.action, action.name == "Compact" {
                 tries += 1
                 play.memory.record(
-                    ActionError(action: action.description, reason: "Refused", message: "no"), of: action, at: play.now)
+                    ActionError(action: action.description, reason: .refused, message: "no"), of: action, at: play.now)
             }
             play.now = play.now + .milliseconds(100)
         }

@@ -18,7 +18,8 @@ import Testing
     @Test func anHourOfTwentyClustersCostsNothing() async throws {
         let desk = try await KubernetesDesk()
         let reconciler = ClusterReconciler(
-            objects: desk.objects, supervisors: SupervisorTable(model: ModelHands(desk.clock)), clock: desk.clock, baseDirectory: "/data",
+            objects: desk.objects, supervisors: SupervisorTable(model: ModelHands(desk.clock)), clock: desk.clock,
+            baseDirectory: "/data",
             requests: ClusterReconciler.listedRequests(desk.objects), zones: { _ in nil }, mayAct: { true },
             log: desk.log.logger)
         let names = (1...20).map { "orders\($0)" }

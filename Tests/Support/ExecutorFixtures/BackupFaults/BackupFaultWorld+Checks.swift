@@ -99,7 +99,7 @@ extension BackupFaultWorld {
         var paths = ClusterPaths(cluster)
         if self.isCopySelected { paths.backups = paths.copies[0].store }
         let disk = BackupDisk(ProcessDisk(host), stores: BucketClient(self.bucket, self.copy), scratch: "/fetched", keeps: nil)
-        let executor = LiveExecutor(
+        let executor = LiveSupervisors(
             runtime: LifecycleMembers(), connector: FakeConnector(), archives: LogArchives(disk: disk, clock: self.clock),
             clock: self.clock, disk: disk)
         return (host, paths, executor.supervisor(of: self.stored.cluster).stores.backupDisk(for: paths, reserve: .disabled))

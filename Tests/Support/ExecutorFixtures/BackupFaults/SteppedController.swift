@@ -26,7 +26,7 @@ final class SteppedController {
     private(set) var lastInput: DecisionInput?
 
     private let clock: TestClock
-    let executor: LiveExecutor
+    let executor: LiveSupervisors
     private let planObserver: LiveObserver
     private let archive: SteppedArchive
     private var memory = ClusterMemory()
@@ -39,15 +39,15 @@ final class SteppedController {
         let buckets = BucketClient(bucket, copy)
         let disk = BackupDisk(self.disk, stores: buckets, scratch: "/fetched", keeps: .seconds(3600))
         self.clock = clock
-        var environment = LiveExecutor(
+        var environment = LiveSupervisors(
             runtime: LifecycleMembers(processes: [source.process]), connector: source,
             archives: LogArchives(disk: disk, clock: clock), clock: clock, disk: disk, buckets: buckets,
             freeBytes: { _ in nil }, boundsStoreWaits: false
-        ).supervisors.environment
+        ).environment
         self.archive = SteppedArchive(disk: disk, buckets: buckets, cluster: source, clock: clock)
         environment.archiver = self.archive
         environment.stores.quota = quota
-        self.executor = LiveExecutor(environment)
+        self.executor = LiveSupervisors(environment)
         self.planObserver = LiveObserver(
             runtime: environment.runtime, connector: source, archives: environment.stores.archives, clock: clock, disk: disk,
             buckets: buckets)
@@ -104,7 +104,7 @@ final class SteppedController {
         {
             stored.requests.snapshots[index].metadata.creationTimestamp = now
         }
-        await self.executor.supervisor(of: stored.cluster).run(decision.work, for: stored.cluster, observed)
+        await self.executor.supervisor(of: stored.cluster).supervise(decision.work, for: stored.cluster, observed)
         guard let action = decision.action, !self.disk.isKilled else { return (decision, nil) }
         do {
             self.memory.record(try await self.executor.perform(action, on: stored.cluster), of: action, at: now)
@@ -122,7 +122,6 @@ private final class SteppedArchive: Archiver, @unchecked Sendable {
     private struct Workers {
         var route: LogArchives.Source.Route
         var follower: LogArchiveFollower
-        var sender: ArchiveSender
         var housekeeping: HousekeepingWorker
         /// By the clock's uptime.
         var nextRound = Duration.zero
@@ -165,8 +164,8 @@ private final class SteppedArchive: Archiver, @unchecked Sendable {
         Workers(
             route: source.route,
             follower: LogArchiveFollower(
-                source, disk: self.disk, on: Self.thread, clock: self.clock, connector: self.cluster, reserve: .disabled),
-            sender: ArchiveSender(source.route, in: self.buckets, disk: self.disk, on: Self.thread),
+                source, sender: ArchiveSender(source.route, in: self.buckets, disk: self.disk, on: Self.thread),
+                disk: self.disk, on: Self.thread, clock: self.clock, connector: self.cluster, reserve: .disabled),
             housekeeping: HousekeepingWorker(
                 source.route, in: self.buckets, holds: BackupStoreHolds(), disk: self.disk, on: Self.thread))
     }
@@ -187,8 +186,8 @@ private final class SteppedArchive: Archiver, @unchecked Sendable {
         var messages: [String] = []
         if uptime >= workers.nextRound { workers.nextRound = uptime + (await follower.round(self.clock)) }
         if uptime >= workers.nextUpload {
-            if let message = await workers.sender.turn(with: follower, self.clock) { messages.append(message) }
-            workers.nextUpload = uptime + (await follower.sendingPause)
+            if let message = await follower.sync(self.clock) { messages.append(message) }
+            workers.nextUpload = uptime + (await follower.syncPause)
         }
         if uptime >= workers.nextHousekeeping {
             messages += await workers.housekeeping.turn(with: follower, self.clock).news

@@ -38,7 +38,7 @@ extension LiveSupervisor {
         } catch let error as BackupError {
             throw ActionError(action: action.description, reason: error.reason, message: error.message)
         } catch let error as RecoveryError {
-            let reason = error.isStoreAway ? ActionError.storeAway : error.code.reason
+            let reason = error.isStoreAway ? .storeAway : error.code.reason
             throw ActionError(action: action.description, reason: reason, message: error.description)
         } catch let error as DiskError {
             throw ActionError(action: action.description, reason: BackupError(error).reason, message: error.description)
@@ -200,30 +200,30 @@ extension RuntimeConfiguration {
 }
 
 extension RuntimeError {
-    var reason: String {
+    var reason: ActionError.Reason {
         switch self.code {
-        case .engineMissing: "EngineMissing"
-        case .noPort: "NoPort"
-        case .startFailed: "StartFailed"
-        case .refused: "Refused"
-        case .disk: "DiskFailed"
-        case .badSnapshot: "BadSnapshot"
-        case .unreachable: "Unreachable"
-        case .early: ActionError.tooEarly
-        case .other: "Other"
+        case .engineMissing: .engineMissing
+        case .noPort: .noPort
+        case .startFailed: .startFailed
+        case .refused: .refused
+        case .disk: .diskFailed
+        case .badSnapshot: .badSnapshot
+        case .unreachable: .unreachable
+        case .early: .tooEarly
+        case .other: .other
         }
     }
 }
 
 extension RecoveryError.Code {
-    var reason: String {
+    var reason: ActionError.Reason {
         switch self {
-        case .notFound: "SnapshotNotFound"
-        case .damaged: "SnapshotDamaged"
-        case .unreachable: "NotReachable"
-        case .refused: "Refused"
-        case .needsIdentity: "IdentityMissing"
-        case .disk: "DiskFailed"
+        case .notFound: .snapshotNotFound
+        case .damaged: .snapshotDamaged
+        case .unreachable: .notReachable
+        case .refused: .refused
+        case .needsIdentity: .identityMissing
+        case .disk: .diskFailed
         }
     }
 }

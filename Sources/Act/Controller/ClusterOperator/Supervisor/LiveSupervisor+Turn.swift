@@ -50,7 +50,9 @@ extension LiveSupervisor {
         }
     }
 
-    func sharePolicy(of cluster: EtcdCluster) async -> BackupPolicyStatus? { await self.externalTasks?.sharePolicy(of: cluster) }
+    func sharePolicy(of cluster: EtcdCluster) async -> BackupPolicyStatus? {
+        await self.externalTasks?.sharePolicy(of: cluster)
+    }
 
     func claim(_ cluster: EtcdCluster) async -> ClusterClaims {
         let paths = ClusterPaths(cluster)

@@ -13,7 +13,9 @@ package protocol ModelSupervisor: ClusterSupervisor {
 extension ModelSupervisor {
     package func sharePolicy(of cluster: EtcdCluster) async -> BackupPolicyStatus? { nil }
     package func claim(_ cluster: EtcdCluster) async -> ClusterClaims { ClusterClaims() }
-    package func observe(_ cluster: EtcdCluster, _ claims: ClusterClaims) async -> ObservedCluster { await self.observe(cluster) }
+    package func observe(_ cluster: EtcdCluster, _ claims: ClusterClaims) async -> ObservedCluster {
+        await self.observe(cluster)
+    }
 
     package func catchUp(
         with cluster: EtcdCluster, _ observed: ObservedCluster, among objects: ObjectReader, mayAct: () -> Bool

@@ -53,7 +53,7 @@ package struct ActionHistory: Sendable, Hashable {
         entry.circumstances = nil
         entry.attempts += 1
         // A restart whose second half failed has stopped the member all the same.
-        if error == nil || action.id.kind == .restart && error?.reason == "StartFailed" { entry.ineffective += 1 }
+        if error == nil || action.id.kind == .restart && error?.reason == .startFailed { entry.ineffective += 1 }
         self.entries[action.historyID] = entry
     }
 

@@ -25,7 +25,7 @@ extension DecisionBuilder {
         writer.ownershipProblem = self.ownershipProblem ?? self.restoreWaitNotice
         writer.storeProblem = self.storeProblem
         // A snapshot is tried for ten minutes before it counts as failed: nobody should wait so long to hear why.
-        let trials = self.memory.sortedFailures.filter { $0.reason == ActionError.storeAway && $0.count >= 3 }
+        let trials = self.memory.sortedFailures.filter { $0.reason == .storeAway && $0.count >= 3 }
         writer.snapshotProblem =
             trials.last.map { BackupFinding(.storeUnavailableForSnapshot, $0.message) }
             ?? self.stalledSnapshot.map { BackupFinding(.snapshotStalled, $0.message) }
@@ -43,7 +43,7 @@ extension DecisionBuilder {
 
     private var stalledSnapshot: ClusterMemory.Failure? {
         let stalled = self.memory.failures.filter {
-            $0.key.kind == .takeSnapshot && $0.value.reason == ActionError.stalled
+            $0.key.kind == .takeSnapshot && $0.value.reason == .stalled
         }
         return stalled.values.max { $0.last < $1.last }
     }

@@ -68,7 +68,7 @@ extension RuleContext {
     /// That wait as a condition and a finding; nil while the search is pending, or another obstacle comes first.
     var orphanNotice: BackupFinding? {
         let search = self.input.observed.orphanSearch
-        guard search != .pending, let wait = self.orphanWait, self.emptyStartObstacle?.why == wait.why else { return nil }
+        guard search != .pending, let wait = self.emptyStartObstacle, wait.cause == .orphans else { return nil }
         let problem: Problem = if case .failed? = search { .storeNotSearched } else { .existingBackups }
         return BackupFinding(problem, "\(self.startRefusal): \(wait.why). It waits until \(wait.until)")
     }

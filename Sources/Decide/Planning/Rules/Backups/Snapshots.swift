@@ -30,7 +30,7 @@ extension BackupRules {
         guard let backup = self.spec.backup, backup.schedule != nil || self.needsSnapshot else { return nil }
         // `suspend` stops the schedule. The WAL archive goes on, and is of no use without its snapshots.
         guard !backup.suspend || self.needsSnapshot && (backup.archive != nil || self.awaitsAdoptionSnapshot) else {
-            self.block("Snapshot", "spec.backup.suspend is true", until: "it is false")
+            self.block(.snapshot, "spec.backup.suspend is true", until: "it is false")
             return nil
         }
         guard let rules = self.zone(backup.timeZone, of: "spec.backup", toDo: "Snapshot") else {

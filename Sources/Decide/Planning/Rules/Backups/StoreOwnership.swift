@@ -12,12 +12,12 @@ extension BackupRules {
     /// the older data of a `spec.bootstrap.restore` that is left over from that similar cluster.
     package mutating func waitForBackupStore() -> RuleResult? {
         if let wait = self.holderWaitBeforeStart {
-            self.block("Bootstrap", wait.why, until: wait.until, isTransient: wait.isTransient)
+            self.block(.bootstrap, wait.why, until: wait.until, isTransient: wait.isTransient)
             return self.wait("\(self.name) is not created yet: \(wait.why). It waits until \(wait.until).", for: .seconds(1))
         }
         guard let wait = self.emptyStartObstacle else { return nil }
-        let isSearching = self.input.observed.orphanSearch == .pending && self.orphanWait?.why == wait.why
-        self.block("Bootstrap", wait.why, until: wait.until, isTransient: isSearching)
+        let isSearching = self.input.observed.orphanSearch == .pending && wait.cause == .orphans
+        self.block(.bootstrap, wait.why, until: wait.until, isTransient: isSearching)
         return self.wait(
             "\(self.startRefusal): \(wait.why).", for: isSearching ? .seconds(1) : Self.steadyInterval)
     }
@@ -65,7 +65,7 @@ extension RuleContext {
     /// Why a new cluster has not restored the backups of the lost one that its store has. It is known once the rules have run.
     var restoreWaitNotice: BackupFinding? {
         guard self.isAboutToBeCreated, case .otherCluster? = self.input.observed.snapshots?.conflict,
-            let wait = self.blocked.first(where: { $0.action == "Bootstrap" && !$0.goesOnByItself })
+            let wait = self.blocked.first(where: { $0.isFor(.bootstrap) && !$0.goesOnByItself })
         else { return nil }
         return BackupFinding(
             .existingBackups,
@@ -78,7 +78,7 @@ extension RuleContext {
         if self.holderWaitBeforeStart != nil { return self.ownershipProblem }
         guard let wait = self.emptyStartObstacle else { return self.restoreWaitNotice }
         if let problem = self.ownershipProblem { return problem }
-        if self.backupsElsewhere?.why == wait.why {
+        if wait.cause == .backupsElsewhere {
             let isPending = self.input.observed.copies.contains { $0.snapshots == nil && $0.failure == nil }
             return isPending
                 ? nil
@@ -108,16 +108,17 @@ extension RuleContext {
         "\(self.name) will not \(self.dueBootstrapRestore == nil ? "start empty" : "run spec.bootstrap.restore")"
     }
 
-    package var emptyStartObstacle: (why: String, until: String)? {
+    package var emptyStartObstacle: EmptyStartObstacle? {
         guard self.spec.backup != nil else { return nil }
-        if let wait = self.holderWaitBeforeStart { return (wait.why, wait.until) }
-        guard self.wouldStartEmpty else { return self.dueBootstrapRestore == nil ? nil : self.orphanWait }
+        if let wait = self.holderWaitBeforeStart { return (.holder, wait.why, wait.until) }
+        guard self.wouldStartEmpty else { return self.dueBootstrapRestore == nil ? nil : self.orphanObstacle }
         if planted(.autoStartsEmpty), self.spec.bootstrap?.mode == .auto { return nil }
         let observed = self.input.observed
         var failure = observed.backupFailure
         switch observed.snapshots?.conflict {
         case .otherCluster(let uid)?:
             return (
+                .earlierCluster,
                 "\(self.storePath) holds the backups of an earlier \(self.name) (uid \(uid)), which was never deleted",
                 "you decide. If that cluster still runs, give this one another store. If it is lost: "
                     + self.choices(insteadOf: uid)
@@ -125,11 +126,20 @@ extension RuleContext {
         case .unknown(let reason)?: failure = reason
         default: break
         }
-        guard let failure else { return self.backupsElsewhere ?? self.orphanWait }
+        guard let failure else {
+            if let wait = self.backupsElsewhere { return (.backupsElsewhere, wait.why, wait.until) }
+            return self.orphanObstacle
+        }
         return (
+            .unreadableStore,
             "its backup store cannot be read, and may hold the backups of a lost cluster: \(failure)",
             "the store can be read, or spec.backup is removed until then\(self.copyChoice)"
         )
+    }
+
+    private var orphanObstacle: EmptyStartObstacle? {
+        guard let wait = self.orphanWait else { return nil }
+        return (.orphans, wait.why, wait.until)
     }
 
     /// Another way to end the wait for an unreadable store, to follow a sentence; empty if no copy has backups.
@@ -212,3 +222,10 @@ extension RuleContext {
         }
     }
 }
+
+/// What keeps a new cluster from starting empty.
+package enum EmptyStartCause {
+    case holder, earlierCluster, unreadableStore, backupsElsewhere, orphans
+}
+
+package typealias EmptyStartObstacle = (cause: EmptyStartCause, why: String, until: String)

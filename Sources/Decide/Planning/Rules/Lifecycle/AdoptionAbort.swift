@@ -46,7 +46,7 @@ extension MembershipRules {
         }
         self.state.operation?.step = .removeMember
         self.block(
-            "Delete", "\(new.map(\.name).joined(separator: ", ")) cannot leave the adopted cluster: \(obstacle)",
+            .delete, "\(new.map(\.name).joined(separator: ", ")) cannot leave the adopted cluster: \(obstacle)",
             until: "it has a quorum, and a majority of its old members is healthy; or, if it is no longer needed: "
                 + self.abandonCommand)
         return self.startMembers() ?? self.wait("Waiting for the adopted cluster.", for: .seconds(1))

@@ -25,7 +25,7 @@ extension SecurityRules {
         guard next.hasDefaultTLS != self.cluster.hasDefaultTLS else { return nil }
         if self.cluster.status.defaults == nil, self.status.acceptedRequests != nil {
             let (why, until) = ("its status did not keep the choice of TLS", "the CRD of EtcdCluster is upgraded")
-            self.block("Bootstrap", why, until: until, isTransient: true)
+            self.block(.bootstrap, why, until: until, isTransient: true)
             return self.wait("\(self.name) is not created: \(why).", for: .seconds(1))
         }
         return self.wait(next.hasDefaultTLS ? "The cluster uses TLS." : "The cluster keeps plaintext.", for: .milliseconds(10))

@@ -4,14 +4,14 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-// Each step of a hibernation is stored before the executor's background work acts on it; see `SiteObservation`.
+// Each step of a hibernation is stored before the supervisor's background work acts on it; see `SiteObservation`.
 
 extension MembershipRules {
     /// Stops the members for `spec.hibernated`, and keeps every later rule from running until they may start again.
     mutating func hibernate() -> RuleResult? {
         if self.spec.hibernated, self.status.hibernation == nil, let member = self.unknownMember {
             self.block(
-                "Hibernate", "a member may be running that the controller does not know: \(member)", until: Self.takeoverRemedy)
+                .hibernate, "a member may be running that the controller does not know: \(member)", until: Self.takeoverRemedy)
             return self.wait("A member that the controller does not know cannot be stopped.", for: Self.steadyInterval)
         }
         guard var hibernation = self.status.hibernation ?? self.beginHibernation() else { return nil }
@@ -23,7 +23,7 @@ extension MembershipRules {
     /// Whoever ran a released cluster would start it without withdrawing its hibernation record.
     mutating func withholdRelease() -> Bool {
         guard self.status.hibernation != nil, ReleaseRequest.isGiven(to: self.cluster.metadata) else { return false }
-        self.block("Release", "the cluster is hibernated", until: "spec.hibernated is false")
+        self.block(.release, "the cluster is hibernated", until: "spec.hibernated is false")
         return true
     }
 
@@ -43,7 +43,7 @@ extension MembershipRules {
         if isUncreated || self.status.standby != nil { return HibernationStatus(.hibernated, since: self.now) }
         if let obstacle = self.hibernationObstacle {
             let isStoreUsable = self.ownsStore && self.input.observed.storeTrouble == nil
-            self.block("Hibernate", obstacle.why, until: obstacle.until, isTransient: isStoreUsable)
+            self.block(.hibernate, obstacle.why, until: obstacle.until, isTransient: isStoreUsable)
             return nil
         }
         self.event("Hibernating", "spec.hibernated is true, so the members are stopped. Their data is kept.")
@@ -110,7 +110,7 @@ extension MembershipRules {
         if hibernation.step == .stopping, unstopped.count >= ClusterView.quorum(of: self.view.voters.count) {
             let why = "\(unstopped.joined(separator: ", ")) cannot be stopped, and may still accept writes"
             self.block(
-                "Hibernate", why,
+                .hibernate, why,
                 until:
                     "their \(self.whereabouts) respond, and can record the stop on disk; or, if they are lost, spec.hibernated is false"
             )
@@ -166,7 +166,7 @@ extension MembershipRules {
             let causes = progress.obstacles + [self.input.observed.archive?.failure].compactMap(\.self)
             let isRecent = self.now - hibernation.since < .seconds(120)
             self.block(
-                "Hibernate", causes.joined(separator: "; "), until: "that is resolved, or spec.hibernated is false",
+                .hibernate, causes.joined(separator: "; "), until: "that is resolved, or spec.hibernated is false",
                 isTransient: isRecent)
             return self.wait(why, for: isRecent ? Self.busyInterval : Self.steadyInterval)
         } else if self.input.paths.storePaths.allSatisfy(progress.completeStores.contains) {
@@ -192,18 +192,18 @@ extension MembershipRules {
             }
             if !progress.obstacles.isEmpty {
                 self.block(
-                    "Wake", "the hibernation record cannot be withdrawn: \(progress.obstacles.joined(separator: "; "))",
+                    .wake, "the hibernation record cannot be withdrawn: \(progress.obstacles.joined(separator: "; "))",
                     until: "that store can be written, or the spec no longer names it")
                 return self.wait(why, for: .seconds(1))
             }
             let fence = "or, if no client can reach the other site and nobody will promote it, spec.standby is removed"
             if checksSource, let cause = self.laterPromotion {
-                self.block("Wake", cause, until: "its first snapshot makes this site the standby, or that fails; \(fence)")
+                self.block(.wake, cause, until: "its first snapshot makes this site the standby, or that fails; \(fence)")
                 return self.wait(why, for: .seconds(1))
             }
             if checksSource, let failure = progress.source?.failure {
                 self.block(
-                    "Wake", "the standby may have been promoted, and its store cannot be read: \(failure)",
+                    .wake, "the standby may have been promoted, and its store cannot be read: \(failure)",
                     until: "it can be read; or, if you know that the other site does not run, spec.standby is removed")
                 return self.wait(why, for: .seconds(1))
             }
@@ -232,10 +232,10 @@ extension MembershipRules {
             isSuccessor && self.otherSite?.role == .active
             ? "spec.hibernated is true at that site, which makes it the standby"
             : "that site's controller has read this site's store, and answered"
-        let before = self.cluster.status.blocked.first { $0.action == "Wake" }
+        let before = self.cluster.status.blocked.first { $0.isFor(.wake) }
         let isRecent = before.map { $0.goesOnByItself && self.now - $0.since < .seconds(60) } ?? true
         self.block(
-            "Wake", "the cluster was handed over to the other site, which must release it, and \(cause)",
+            .wake, "the cluster was handed over to the other site, which must release it, and \(cause)",
             until: "\(remedy); \(fence)",
             isTransient: isRecent)
         return self.wait("Waiting for the other site to release the handover.", for: isRecent ? Self.busyInterval : .seconds(1))

@@ -24,7 +24,7 @@ extension MembershipRules {
                 return self.act(.forget, why: "The cluster never had a member.")
             }
             self.block(
-                "Delete", failure,
+                .delete, failure,
                 until: self.runtime.choosesNodes ? Self.podsObservable : "the host's processes can be listed")
             return self.wait(failure, for: .seconds(1))
         }
@@ -98,12 +98,12 @@ extension MembershipRules {
     private mutating func takeFinalSnapshot() -> RuleResult? {
         self.state.operation?.step = .snapshot
         if let refusal = self.spec.encryptionRefusal(self.status) {
-            self.block("Delete", refusal, until: "spec.backup allows the final snapshot, or deletionPolicy is Retain or Delete")
+            self.block(.delete, refusal, until: "spec.backup allows the final snapshot, or deletionPolicy is Retain or Delete")
             return self.wait("The final snapshot would be in plaintext.", for: Self.steadyInterval)
         }
         guard self.view.isQuorate else {
             self.block(
-                "Delete", "\(self.userRefusal ?? "no quorum"), so no final snapshot can be taken",
+                .delete, "\(self.userRefusal ?? "no quorum"), so no final snapshot can be taken",
                 until: "quorum is back, or deletionPolicy is Retain or Delete")
             return self.startMembers() ?? self.wait("Waiting for quorum to take the final snapshot.", for: .seconds(1))
         }
@@ -128,7 +128,7 @@ extension MembershipRules {
         self.state.phase = .paused
         self.acceptMemberList()
         self.block(
-            "Everything", "spec.paused is true",
+            .everything, "spec.paused is true",
             until: self.cluster.isOperatedWithKubectl ? "it is false" : self.cluster.howTo(.resume))
         return self.wait("The cluster is paused.", for: Self.steadyInterval)
     }
@@ -139,7 +139,7 @@ extension MembershipRules {
     mutating func waitForObservation() -> RuleResult? {
         guard let failure = self.input.observed.runtimeFailure else { return nil }
         self.block(
-            "Everything", failure,
+            .everything, failure,
             until: self.runtime.choosesNodes ? Self.podsObservable : "the host's processes and directories can be read")
         return self.wait(failure, for: .seconds(1))
     }

@@ -11,26 +11,26 @@ extension MembershipRules {
             return nil
         }
         if !self.runtime.allowsUnmanagedMembers {
-            self.block("Release", "members in pods cannot start without the operator", until: "the request is withdrawn")
+            self.block(.release, "members in pods cannot start without the operator", until: "the request is withdrawn")
             return nil
         }
         // What has begun would stay half done: it goes on to its end first.
         if let operation = self.operation {
             self.block(
-                "Release", "\(operation.type.rawValue) is in progress: \(operation.intent)", until: "it completes",
+                .release, "\(operation.type.rawValue) is in progress: \(operation.intent)", until: "it completes",
                 isTransient: true)
             return nil
         }
         if self.isAdopting {
-            self.block("Release", "it is still being adopted", until: "its old members have been removed or adopted")
+            self.block(.release, "it is still being adopted", until: "its old members have been removed or adopted")
             return nil
         }
         if let failure = self.input.observed.runtimeFailure {
-            self.block("Release", failure, until: "the host's processes can be listed")
+            self.block(.release, failure, until: "the host's processes can be listed")
             return nil
         }
         if self.issuesCertificates, self.input.observed.authorities == nil {
-            self.block("Release", "its CAs cannot be read to renew the members' certificates", until: "they can be read")
+            self.block(.release, "its CAs cannot be read to renew the members' certificates", until: "they can be read")
             return nil
         }
         if let action = self.lastingCertificates {

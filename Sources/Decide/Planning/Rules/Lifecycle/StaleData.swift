@@ -18,7 +18,7 @@ extension BackupRules {
     mutating func holdStaleData() -> RuleResult? {
         guard let obstacle = self.startObstacle else { return nil }
         let isNew = self.status.clusterID == nil
-        self.block(isNew ? "Bootstrap" : "Start", obstacle.why, until: obstacle.until, isTransient: obstacle.reason == nil)
+        self.block(isNew ? .bootstrap : .start, obstacle.why, until: obstacle.until, isTransient: obstacle.reason == nil)
         // An agent starts a member by itself unless its stop is noted on its disk.
         let unnoted = self.retainedMembers.filter { !$0.isUnreachable && $0.process?.ending != nil }.map(\.name)
         if isNew, obstacle.reason != nil, !unnoted.isEmpty,

@@ -130,7 +130,7 @@ extension RestoreRules {
     mutating func resumeStandby(after restoration: Restoration, because failure: String) -> RuleResult {
         if var request = self.openRestores.first(where: { $0.metadata.name == restoration.request }) {
             let aside = restoration.movedAside.joined(separator: ", ")
-            request.status.reason = ActionError.unrestorable
+            request.status.reason = ActionError.Reason.unrestorable.rawValue
             self.write(
                 request, .failed,
                 "\(failure). \(self.name) stays a standby: \(self.cluster.howTo(.planRestore, "", " plans another promotion"))."

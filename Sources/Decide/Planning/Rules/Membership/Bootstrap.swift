@@ -17,7 +17,7 @@ extension MembershipRules {
             case .restore(let source): return self.beginBootstrapRestore(from: source, insteadOf: kept.map(\.name))
             case .latestBackup(let snapshots): return self.beginBootstrapRestore(fromLatestOf: snapshots)
             case .undecided(let why, let until):
-                self.block("Bootstrap", why, until: until)
+                self.block(.bootstrap, why, until: until)
                 return self.wait("\(self.name) is not created yet: \(why).", for: .seconds(1))
             case .local where self.spec.bootstrap?.restore != nil:
                 let why =

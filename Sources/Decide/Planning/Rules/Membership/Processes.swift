@@ -157,7 +157,7 @@ extension MembershipRules {
         if !self.hasRolloutFailed, let start = self.shorteningStart(of: next) {
             let action = Action.restart(member: start, changes: Self.shortening, grace: .seconds(5))
             // Without its own binary, a member that the later release stops would have no way back. Other work goes on.
-            let lacksBinary = self.memory.failures[action.retryID]?.reason == "EngineMissing"
+            let lacksBinary = self.memory.failures[action.retryID]?.reason == .engineMissing
             return self.act(
                 action,
                 why: "etcd \(self.spec.engine.level) cannot read WAL entries that 3.5 wrote. \(next.name) takes a "

@@ -321,8 +321,9 @@ extension RuleContext {
     func newPeerURL(of member: MemberView) -> String? {
         guard let entry = member.entry, let listed = entry.peerURLs.first, let place = member.process?.place else { return nil }
         let scheme = self.wantedSecurity(of: member.name)?.servesPeers == true ? "https://" : "http://"
-        guard !listed.hasPrefix(scheme), let separator = place.peerURL.firstRange(of: "://") else { return nil }
-        return scheme + place.peerURL[separator.upperBound...]
+        let own = URLParts.splitScheme(place.peerURL)
+        guard !listed.hasPrefix(scheme), own.scheme != nil else { return nil }
+        return scheme + own.rest
     }
 
     /// What is wrong with the certificates of members or the controller, or will be soon.

@@ -27,7 +27,7 @@ extension SecurityRules {
     /// Does not create a cluster that could not be given its root password: it would be open to everybody.
     mutating func waitForRootPassword() -> RuleResult? {
         guard let auth = self.spec.auth, let failure = self.input.observed.root?.failure else { return nil }
-        self.block("Bootstrap", failure, until: "\(auth.place) can be read and holds a password")
+        self.block(.bootstrap, failure, until: "\(auth.place) can be read and holds a password")
         return self.wait("The cluster cannot be created without the root password: \(failure).", for: .seconds(1))
     }
 

@@ -140,7 +140,7 @@ extension RuleContext {
     /// The host may not have a member's last engine any more: then that and the spec's are tried in turn. One that cannot read
     /// the data exits at once.
     func ifInstalled(_ last: EngineChoice) -> EngineChoice {
-        let failures = self.memory.failures.filter { $0.key.kind == .start && $0.value.reason == "EngineMissing" }
+        let failures = self.memory.failures.filter { $0.key.kind == .start && $0.value.reason == .engineMissing }
         let missing = failures.values.map(\.count).max() ?? 0
         return missing.isMultiple(of: 2) ? last : self.wantedEngine
     }
@@ -150,7 +150,7 @@ extension RuleContext {
     private func isUnusable(_ last: EngineChoice, for member: MemberView) -> Bool {
         if let responded = member.level, responded != last.level, responded == self.wantedEngine.level { return true }
         let failedStarts = self.memory.failures.contains { id, failure in
-            id.kind == .start && id.subjects.contains(member.name) && failure.reason == "StartFailed" && failure.count >= 3
+            id.kind == .start && id.subjects.contains(member.name) && failure.reason == .startFailed && failure.count >= 3
         }
         let isSilent = self.memory.absences.silent[member.name]?.isAfterStart == true
         return failedStarts || isSilent && self.memory.restarts[member.name]?.count ?? 0 >= 3

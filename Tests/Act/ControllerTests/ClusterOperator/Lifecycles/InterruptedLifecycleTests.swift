@@ -156,7 +156,7 @@ private struct RestartedController {
     let bucket = OneBucket()
     let warnings = Warnings()
     let members: LifecycleMembers
-    let executor: LiveExecutor
+    let executor: LiveSupervisors
     var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
 
     init(isInBucket: Bool) throws {
@@ -184,7 +184,7 @@ private struct RestartedController {
             warnings.lines.withLock { $0.append(line) }
         }
         archives.begin()
-        self.executor = LiveExecutor(
+        self.executor = LiveSupervisors(
             runtime: self.members, connector: self.members, archives: archives, clock: self.clock, disk: disk,
             buckets: self.bucket, freeBytes: { _ in nil }, boundsStoreWaits: false)
     }

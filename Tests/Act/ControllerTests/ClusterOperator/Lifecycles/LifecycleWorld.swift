@@ -13,7 +13,7 @@ import WALArchive
 @testable import Planning
 @testable internal import Workers
 
-/// Runs `decide` for successive clusters of one name. `LiveExecutor` lists, writes and releases their
+/// Runs `decide` for successive clusters of one name. `LiveSupervisors` lists, writes and releases their
 /// snapshots in a bucket and the default directory store, all in memory. `ModelCluster` stands in for the members.
 struct LifecycleWorld {
     /// Nil between a deletion and the next apply.
@@ -30,7 +30,7 @@ struct LifecycleWorld {
     private let bucket: LifecycleBucket
     /// The bucket, and then the directory.
     private let stores: [any BackupFiles]
-    private let executor: LiveExecutor
+    private let executor: LiveSupervisors
     private var model = ModelCluster(name: "orders")
     private var memory = ClusterMemory()
     private var requests = Requests()
@@ -54,7 +54,7 @@ struct LifecycleWorld {
         self.clock = clock
         self.bucket = bucket
         self.stores = [bucket.store, DirectoryFiles(path: "/backups/orders", disk: disk)]
-        self.executor = LiveExecutor(
+        self.executor = LiveSupervisors(
             runtime: members, connector: members, archives: LogArchives(disk: disk, clock: clock), clock: clock,
             disk: BackupDisk(disk, stores: bucket, scratch: "/fetched", keeps: .zero), buckets: bucket,
             freeBytes: { _ in nil }, boundsStoreWaits: false)
@@ -144,7 +144,7 @@ struct LifecycleWorld {
         if cluster.status.clusterID != nil, !self.model.nodes.isEmpty {
             self.recordedRestores = cluster.status.completedRestores
         }
-        await self.executor.supervisor(of: cluster).run(
+        await self.executor.supervisor(of: cluster).supervise(
             BackgroundWork(cluster, ClusterPaths(cluster), live), for: cluster, live)
         guard let action = decision.action else { return decision }
         do {

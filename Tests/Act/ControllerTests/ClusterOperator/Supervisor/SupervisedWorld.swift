@@ -29,7 +29,7 @@ struct SupervisedWorld {
     let disk: ProcessDisk
     let members: LifecycleMembers
     let archives: LogArchives
-    let executor: LiveExecutor
+    let executor: LiveSupervisors
     let buckets: [MemoryFiles]
     let changes = Changes()
     var cluster: EtcdCluster
@@ -68,7 +68,7 @@ struct SupervisedWorld {
         let disk = BackupDisk(self.disk, stores: client, scratch: "/fetched", keeps: .zero)
         self.archives = LogArchives(disk: disk, clock: world.clock, buckets: client)
         if !isInline { self.archives.begin() }
-        self.executor = LiveExecutor(
+        self.executor = LiveSupervisors(
             runtime: self.members, connector: world.source, archives: self.archives, clock: world.clock, disk: disk,
             buckets: client, freeBytes: { _ in nil }, boundsStoreWaits: !isInline
         ).withBackgroundWork(on: "host", allowedHeartbeats: nil) { [changes] url in

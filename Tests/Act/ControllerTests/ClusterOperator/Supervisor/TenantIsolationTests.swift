@@ -22,7 +22,7 @@ struct TenantIsolationTests {
 
         let world: BackupFaultWorld
         private let cluster: EtcdCluster
-        private let executor: LiveExecutor
+        private let executor: LiveSupervisors
         private let permission = Permission()
 
         init(quotaBytes: Int64 = 1 << 30) async throws {
