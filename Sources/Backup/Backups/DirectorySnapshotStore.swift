@@ -1,7 +1,7 @@
-public import Platform
+package import Platform
 
 /// Snapshots in a directory of this machine: a ``FileSnapshotStore`` on ``DirectoryFiles``.
-public typealias DirectorySnapshotStore = FileSnapshotStore
+package typealias DirectorySnapshotStore = FileSnapshotStore
 
 extension FileSnapshotStore {
     /// - Parameters:
@@ -9,7 +9,7 @@ extension FileSnapshotStore {
     ///   - known: What stores of this disk have read before. By default each store reads all manifests once.
     ///   - freeBytes: The free bytes at a path; nil where that is not known.
     ///   - inspect: The offline walk over a snapshot's pages.
-    public init(
+    package init(
         path: String, disk: any Disk, known: KnownManifests = KnownManifests(),
         freeBytes: @escaping @Sendable (_ path: String) -> Int64? = freeBytes(at:),
         inspect: @escaping SnapshotInspection

@@ -1,14 +1,14 @@
 internal import EtcdWire
-public import Platform
+package import Platform
 
 /// Checks the pages of a snapshot file and reads its contents. Blocks.
-public typealias SnapshotInspection = @Sendable (_ path: String, _ disk: any Disk) throws(BackupError) -> SnapshotContents
+package typealias SnapshotInspection = @Sendable (_ path: String, _ disk: any Disk) throws(BackupError) -> SnapshotContents
 
 /// Snapshots in any kind of ``BackupFiles``. One `NAME.snapshot` each, that etcd's own tools can read, and one
 /// `NAME.manifest.json`, written last. What blocks runs on threads of its own.
 ///
 /// Several stores, of several processes too, may use the same files, as long as they give their snapshots different names.
-public struct FileSnapshotStore: SnapshotStore {
+package struct FileSnapshotStore: SnapshotStore {
     /// How many snapshots are removed before others may use the thread that lists.
     private static let removalsAtOnce = 20
 
@@ -21,7 +21,7 @@ public struct FileSnapshotStore: SnapshotStore {
     ///   - disk: Reads what is in the store by path: a `BackupDisk`, or for a directory the disk itself.
     ///   - known: What stores of this program have read before.
     ///   - inspect: The offline walk over a snapshot's pages.
-    public init(
+    package init(
         files: any BackupFiles, path: String, disk: any Disk, known: KnownManifests, inspect: @escaping SnapshotInspection
     ) {
         self.directory = SnapshotDirectory(files: files, path: path, disk: disk, known: known)
@@ -29,14 +29,14 @@ public struct FileSnapshotStore: SnapshotStore {
         self.inspect = inspect
     }
 
-    public func list() async throws(BackupError) -> SnapshotListing {
+    package func list() async throws(BackupError) -> SnapshotListing {
         let directory = self.directory
         var listing = try await self.threads.store.run { () throws(BackupError) in try directory.catalog().listing }
         listing.limitation = directory.files.limitation
         return listing
     }
 
-    public func conflict(
+    package func conflict(
         of owner: SnapshotOwner, among snapshots: [SnapshotManifest], claiming: Bool
     ) async throws(BackupError) -> OwnershipConflict? {
         try await self.ownership(of: owner, among: snapshots, claiming: claiming).conflict
@@ -58,7 +58,7 @@ public struct FileSnapshotStore: SnapshotStore {
         }
     }
 
-    public func fenced(for writer: StoreWriter) -> any SnapshotStore { self.fenced(for: writer, isClaimRequired: false) }
+    package func fenced(for writer: StoreWriter) -> any SnapshotStore { self.fenced(for: writer, isClaimRequired: false) }
 
     func fenced(for writer: StoreWriter, isClaimRequired: Bool) -> any SnapshotStore {
         let directory = self.directory
@@ -68,12 +68,12 @@ public struct FileSnapshotStore: SnapshotStore {
             known: directory.known, inspect: self.inspect)
     }
 
-    public func keep(_ record: [UInt8], of writer: StoreWriter) async throws(BackupError) {
+    package func keep(_ record: [UInt8], of writer: StoreWriter) async throws(BackupError) {
         let files = FencedFiles(files: self.directory.files, writer: writer, isClaimRequired: writer.requiredStoreID != nil)
         try await self.threads.store.run { () throws(BackupError) in try RecordFile.write(record, of: writer, to: files) }
     }
 
-    public func forget(_ uid: String) async throws(BackupError) {
+    package func forget(_ uid: String) async throws(BackupError) {
         let files = self.directory.files
         try await self.threads.store.run { () throws(BackupError) in
             try RecordFile.remove(of: uid, from: files)
@@ -82,14 +82,14 @@ public struct FileSnapshotStore: SnapshotStore {
         }
     }
 
-    public func requireSpace(for sizeBytes: Int64) async throws(BackupError) {
+    package func requireSpace(for sizeBytes: Int64) async throws(BackupError) {
         let (path, files) = (self.directory.path, self.directory.files)
         try await self.threads.store.run { () throws(BackupError) in
             try FreeSpaceReserve.store { _ in files.freeBytes() }.requireSpace(for: sizeBytes, inStore: path)
         }
     }
 
-    public func begin(_ name: String, streaming: SnapshotStreaming?) async throws(BackupError) -> any SnapshotWriter {
+    package func begin(_ name: String, streaming: SnapshotStreaming?) async throws(BackupError) -> any SnapshotWriter {
         try Self.checkName(name)
         let (directory, threads, inspect) = (self.directory, self.threads, self.inspect)
         return try await threads.store.run { () throws(BackupError) in
@@ -97,7 +97,7 @@ public struct FileSnapshotStore: SnapshotStore {
         }
     }
 
-    public func verify(
+    package func verify(
         _ manifest: SnapshotManifest, progress: @escaping @Sendable (_ done: Int64, _ total: Int64) -> Void
     ) async throws(BackupError) {
         let (directory, inspect) = (self.directory, self.inspect)
@@ -123,7 +123,7 @@ public struct FileSnapshotStore: SnapshotStore {
         }
     }
 
-    public func mark(_ manifest: SnapshotManifest, as owner: String) async throws(BackupError) {
+    package func mark(_ manifest: SnapshotManifest, as owner: String) async throws(BackupError) {
         let files = self.directory.files
         try await self.threads.store.run { () throws(BackupError) in
             let mark = SnapshotDirectory.owner(manifest.name)
@@ -156,7 +156,7 @@ public struct FileSnapshotStore: SnapshotStore {
         }
     }
 
-    public func remove(_ manifests: [SnapshotManifest]) async throws(BackupError) {
+    package func remove(_ manifests: [SnapshotManifest]) async throws(BackupError) {
         let directory = self.directory
         for start in stride(from: 0, to: manifests.count, by: Self.removalsAtOnce) {
             let some = manifests[start...].prefix(Self.removalsAtOnce)

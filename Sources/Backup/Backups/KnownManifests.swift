@@ -7,7 +7,7 @@ internal import Synchronization
 /// which for a directory are made of size, time and inode:
 /// - what was added, removed, replaced or written to shows at the next look;
 /// - bytes that changed while the tag stayed, as on a failing disk, show at the next verification, which reads them again.
-public final class KnownManifests: Sendable {
+package final class KnownManifests: Sendable {
     /// One store.
     struct Directory: Sendable {
         /// What the store said of each file before it was read.
@@ -29,7 +29,7 @@ public final class KnownManifests: Sendable {
 
     private let state = Mutex(State())
 
-    public init() {}
+    package init() {}
 
     subscript(path: String) -> Directory {
         self.state.withLock { $0.recent[path] ?? $0.older[path] } ?? Directory()

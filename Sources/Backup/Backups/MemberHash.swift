@@ -1,14 +1,14 @@
 internal import Platform
 
 /// What a member said of its keys when a snapshot of it was taken: its answer to HashKV.
-public struct MemberHash: Sendable, Hashable {
+package struct MemberHash: Sendable, Hashable {
     /// The revision that was hashed. The snapshot has it, and may have more.
-    public var revision: Int64
+    package var revision: Int64
     /// The member's compacted revision then; 0 for none. Two hashes of one revision differ where this does.
-    public var compactRevision: Int64
-    public var hash: UInt32
+    package var compactRevision: Int64
+    package var hash: UInt32
 
-    public init(revision: Int64, compactRevision: Int64, hash: UInt32) {
+    package init(revision: Int64, compactRevision: Int64, hash: UInt32) {
         self.revision = revision
         self.compactRevision = compactRevision
         self.hash = hash

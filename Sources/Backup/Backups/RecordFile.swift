@@ -5,19 +5,19 @@ internal import Platform
 ///
 /// The first cluster in a store has `.cluster.json`. Every other one has `.cluster.UID.json`: no cluster overwrites another's
 /// record, which may be the only way back to a lost cluster.
-public struct RecordFile: Sendable {
+package struct RecordFile: Sendable {
     private static let firstName = ".cluster.json"
     /// The largest size, in bytes.
     private static let limit = 16 << 20
 
-    public let uri: String
-    public let bytes: [UInt8]
+    package let uri: String
+    package let bytes: [UInt8]
 
     /// The cluster and term that the record is of; nil if it is damaged.
     var entry: StoreOwners.Entry? { (try? Node.read(json: self.bytes)).flatMap { StoreOwners.Entry($0) } }
 
     /// Whether a file name, without its folder, is that of a record.
-    public static func isRecord(_ name: some StringProtocol) -> Bool { name.hasPrefix(".cluster.") && name.hasSuffix(".json") }
+    package static func isRecord(_ name: some StringProtocol) -> Bool { name.hasPrefix(".cluster.") && name.hasSuffix(".json") }
 
     /// The record of the cluster with this uid; nil if the store has none, or it is damaged. Blocks.
     package static func record(of uid: String, in files: any BackupFiles) throws(BackupError) -> RecordFile? {
@@ -26,7 +26,7 @@ public struct RecordFile: Sendable {
 
     /// The records in one folder of a store. Blocks.
     /// - Parameter folder: Where the snapshots are: empty, or a name that ends with `/`.
-    public static func all(in files: any BackupFiles, folder: String = "") throws(BackupError) -> [RecordFile] {
+    package static func all(in files: any BackupFiles, folder: String = "") throws(BackupError) -> [RecordFile] {
         var records: [RecordFile] = []
         for file in try files.entries(folder) where self.isRecord(file.name.dropFirst(folder.count)) {
             if let record = try self.read(file.name, in: files) { records.append(record) }

@@ -1,6 +1,6 @@
 /// The progress of a long step in reading or restoring backups.
-public struct RecoveryProgress: Sendable, Hashable {
-    public enum Step: String, Sendable, Hashable {
+package struct RecoveryProgress: Sendable, Hashable {
+    package enum Step: String, Sendable, Hashable {
         case decoding = "Decoding"
         case hashing = "Hashing"
         case walking = "Checking"
@@ -16,16 +16,16 @@ public struct RecoveryProgress: Sendable, Hashable {
         case bytes, entries, revisions, rows, segments
     }
 
-    public var step: Step
+    package var step: Step
     /// The file it is about.
-    public var file: String
+    package var file: String
     /// Bytes; WAL entries or revisions while replaying, and rows while counting. Walking leaves out free pages, and may end
     /// with fewer than all.
-    public var done: Int64
-    public var total: Int64
+    package var done: Int64
+    package var total: Int64
     package var unit: Unit
 
-    public init(_ step: Step, _ file: String, done: Int64, total: Int64) {
+    package init(_ step: Step, _ file: String, done: Int64, total: Int64) {
         self.init(step, file, done: done, total: total, unit: .bytes)
     }
 
@@ -39,4 +39,4 @@ public struct RecoveryProgress: Sendable, Hashable {
 }
 
 /// Is told how far a long step has come.
-public typealias ProgressReport = (RecoveryProgress) -> Void
+package typealias ProgressReport = (RecoveryProgress) -> Void

@@ -1,9 +1,9 @@
 internal import EtcdWire
-public import Platform
+package import Platform
 
 extension Retention {
     /// Why a snapshot is kept.
-    public enum Reason: String, Sendable, Hashable, CaseIterable, Comparable {
+    package enum Reason: String, Sendable, Hashable, CaseIterable, Comparable {
         case newest, last, hourly, daily, weekly, monthly, yearly
         /// Part of the WAL archive can be replayed onto no older snapshot; see ``BackupCatalog/verdicts(of:)``.
         case recoveryWindow
@@ -14,15 +14,15 @@ extension Retention {
         /// The user has pinned it. That keeps the snapshot, and none of the WAL after it.
         case pinned
 
-        public static func < (left: Reason, right: Reason) -> Bool {
+        package static func < (left: Reason, right: Reason) -> Bool {
             Self.allCases.firstIndex(of: left)! < Self.allCases.firstIndex(of: right)!
         }
     }
 
     /// A snapshot and why it is kept; with no reason, it may be removed.
-    public struct Verdict: Sendable, Hashable {
-        public var snapshot: SnapshotManifest
-        public var reasons: [Reason]
+    package struct Verdict: Sendable, Hashable {
+        package var snapshot: SnapshotManifest
+        package var reasons: [Reason]
         /// Whether it and the WAL after it stay only until the grace period of a ``RetentionChange`` ends.
         package var isInGracePeriod = false
         /// Whether it is older than the period for which the WAL is kept.
@@ -30,7 +30,7 @@ extension Retention {
         /// Whether it is inherited from a cluster that was never deleted, and whose own policy still keeps it.
         package var isKeptByAncestor = false
 
-        public var isKept: Bool { self.isInGracePeriod || self.isKeptByAncestor || !self.reasons.isEmpty }
+        package var isKept: Bool { self.isInGracePeriod || self.isKeptByAncestor || !self.reasons.isEmpty }
 
         /// Whether the WAL after it is kept too.
         package var keepsWAL: Bool {
@@ -39,7 +39,7 @@ extension Retention {
     }
 
     /// The rules that keep the newest of each span of time, and of how many spans.
-    public var spans: [(reason: Reason, span: CalendarSpan, limit: Int)] {
+    package var spans: [(reason: Reason, span: CalendarSpan, limit: Int)] {
         [
             (.hourly, .hour, self.hourly), (.daily, .day, self.daily), (.weekly, .week, self.weekly),
             (.monthly, .month, self.monthly), (.yearly, .year, self.yearly),
@@ -54,7 +54,7 @@ extension Retention {
     ///
     /// The rules see only the snapshots that are not checkpoints, so they keep the same ones at any write rate.
     /// - Parameter snapshots: Whole ones only, in any order. Damaged ones are neither counted nor removed.
-    public func verdicts(on snapshots: [SnapshotManifest]) -> [Verdict] { self.verdicts(on: snapshots, pinned: []) }
+    package func verdicts(on snapshots: [SnapshotManifest]) -> [Verdict] { self.verdicts(on: snapshots, pinned: []) }
 
     /// - Parameter pinned: The names of the snapshots that stay in any case.
     package func verdicts(on snapshots: [SnapshotManifest], pinned: Set<String>) -> [Verdict] {
@@ -150,11 +150,11 @@ extension Retention {
 }
 
 /// Hours, days, ISO weeks, months and years of UTC, each numbered without a gap.
-public enum CalendarSpan: Sendable, Hashable, CaseIterable {
+package enum CalendarSpan: Sendable, Hashable, CaseIterable {
     case hour, day, week, month, year
 
     /// The number of the one that has a time. Later ones have higher numbers.
-    public func number(of time: Timestamp) -> Int64 {
+    package func number(of time: Timestamp) -> Int64 {
         let seconds = time.seconds
         switch self {
         case .hour: return Self.floor(seconds, 3600)
@@ -169,7 +169,7 @@ public enum CalendarSpan: Sendable, Hashable, CaseIterable {
     }
 
     /// When the one of a number begins. The number is that of a ``Timestamp``, or the one after.
-    public func start(of number: Int64) -> Timestamp {
+    package func start(of number: Int64) -> Timestamp {
         switch self {
         case .hour: return Timestamp(seconds: number * 3600)
         case .day: return Timestamp(seconds: number * 86_400)
@@ -199,7 +199,7 @@ extension SnapshotManifest {
 
 extension [SnapshotManifest] {
     /// By the chain, and those of one cluster by how much they hold: a clock may have been ahead while one was taken.
-    public var oldestFirst: [SnapshotManifest] {
+    package var oldestFirst: [SnapshotManifest] {
         var ordered = self.sorted(by: SnapshotManifest.isOlder)
         let clusters = Dictionary(grouping: ordered.indices) { ordered[$0].labels.clusterID }
         for places in clusters.values {

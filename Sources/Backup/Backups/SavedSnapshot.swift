@@ -1,23 +1,23 @@
 internal import Codecs
-public import Platform
+package import Platform
 
 /// A snapshot file as etcd's clients save it: the database image, and then the 32 bytes of its SHA-256.
 ///
 /// Format: etcd, `client/v3/snapshot`. The image has a whole number of 512-byte sectors, so the size shows whether there is a
 /// hash.
-public enum SavedSnapshot {
+package enum SavedSnapshot {
     /// Bytes of the trailing hash.
-    public static let hashSize = 32
+    package static let hashSize = 32
 
     /// Bytes of the image in a file of this size, or nil where the size is not that of a snapshot with its hash.
-    public static func imageSize(ofFile size: Int64) -> Int64? {
+    package static func imageSize(ofFile size: Int64) -> Int64? {
         size > Int64(self.hashSize) && size % 512 == Int64(self.hashSize) ? size - Int64(self.hashSize) : nil
     }
 
     /// Reads the whole file and compares the image with the hash after it. Blocks.
     /// - Parameter progress: Called after every mebibyte with the bytes read and the file's size.
     /// - Returns: The file's size, and the hash in hexadecimal.
-    public static func verify(
+    package static func verify(
         _ path: String, _ disk: any Disk, progress: ((_ done: Int64, _ total: Int64) -> Void)? = nil
     ) throws(BackupError) -> (sizeBytes: Int64, sha256: String) {
         let hash: TrailingHash
@@ -101,7 +101,7 @@ package func sha256(_ bytes: some Sequence<UInt8>) -> String {
 }
 
 extension BackupError {
-    public init(_ error: DiskError) {
+    package init(_ error: DiskError) {
         if error.needsIdentity || error.isUndecodable {
             self.init(error.needsIdentity ? .needsIdentity : .damaged, "\(error.path): \(error.reason)")
         } else {

@@ -2,22 +2,22 @@ internal import Glibc
 package import Platform
 
 /// Where a snapshot file is: a path of this machine, a `file:` URI of one, or the `s3:` URI of a file in a bucket.
-public struct SnapshotLocation: Sendable, Hashable {
+package struct SnapshotLocation: Sendable, Hashable {
     /// Absolute. Of a file in a bucket its URI, which a ``BackupDisk`` takes for a path.
-    public var path: String
+    package var path: String
 
     /// - Parameter path: A relative path starts at the current directory.
-    public init(path: String) {
+    package init(path: String) {
         self.path = Self.absolute(path)
     }
 
     /// `s3://…` as it is; `file:///…` with every byte but those that a path commonly has percent-encoded.
-    public var uri: String {
+    package var uri: String {
         Self.isInBucket(self.path) ? self.path : "file://" + PercentEncoding.path(self.path)
     }
 
     /// Reads `file:///…`, `file://localhost/…`, `s3://BUCKET/…`, or a path.
-    public static func parse(_ text: String) throws(BackupError) -> SnapshotLocation {
+    package static func parse(_ text: String) throws(BackupError) -> SnapshotLocation {
         if let kind = BucketKind(uri: text) {
             let uri = try Self.inBucket(text)
             guard uri.dropFirst(kind.uriPrefix.count).contains("/") else {
@@ -53,13 +53,13 @@ public struct SnapshotLocation: Sendable, Hashable {
     }
 
     /// Whether a path or URI is that of something in a bucket.
-    public static func isInBucket(_ path: String) -> Bool {
+    package static func isInBucket(_ path: String) -> Bool {
         BucketKind(uri: path) != nil
     }
 
     /// The one form of a URI of a bucket, or of a file or directory in it: without `/` at its end. Names are taken as they are:
     /// in URIs of buckets nothing is percent-encoded.
-    public static func inBucket(_ text: String) throws(BackupError) -> String {
+    package static func inBucket(_ text: String) throws(BackupError) -> String {
         guard let scheme = BucketKind(uri: text)?.uriPrefix else {
             throw BackupError(.refused, at: text, "expected a URI that begins with \(BucketKind.uriPrefixes)")
         }

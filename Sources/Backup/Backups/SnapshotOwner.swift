@@ -1,7 +1,7 @@
 /// Identifies the cluster that owns a snapshot, in a store that several clusters may share.
-public struct SnapshotOwner: Sendable, Hashable {
+package struct SnapshotOwner: Sendable, Hashable {
     /// What a cluster that is new to a store does about other clusters of its name that have backups there.
-    public enum Succession: Sendable, Hashable {
+    package enum Succession: Sendable, Hashable {
         /// It writes next to them, and takes nothing from them.
         case shares
         /// It takes the store only from the cluster with this uid; from none if nil.
@@ -11,12 +11,12 @@ public struct SnapshotOwner: Sendable, Hashable {
     }
 
     /// The cluster and its controller's term.
-    public var writer: StoreWriter
+    package var writer: StoreWriter
     /// Hexadecimal. Identifies older snapshots, which have no mark.
-    public var clusterID: String?
-    public var succession = Succession.shares
+    package var clusterID: String?
+    package var succession = Succession.shares
     /// Whether ``SnapshotStore/tend(_:)`` takes ownership of the store. Otherwise the first snapshot does.
-    public var claimsStore = false
+    package var claimsStore = false
     /// Whether an election among the cluster's hosts has given it its term, and so has replaced the writers of earlier ones.
     package var isElected = false
     /// The uid of a lost cluster whose latest backup this one was created from, and whose snapshots it takes over.
@@ -45,13 +45,13 @@ public struct SnapshotOwner: Sendable, Hashable {
     }
 
     /// The mark of its snapshots.
-    public var uid: String { self.writer.uid }
+    package var uid: String { self.writer.uid }
     /// `default/orders`: the mark once the cluster was deleted, for the next one of that name.
-    public var key: String { self.writer.cluster }
+    package var key: String { self.writer.cluster }
     /// `orders`
     var name: String { self.key.split(separator: "/").last.map(String.init) ?? self.key }
 
-    public init(uid: String, key: String, clusterID: String?) {
+    package init(uid: String, key: String, clusterID: String?) {
         self.writer = StoreWriter(cluster: key, uid: uid)
         self.clusterID = clusterID
     }
@@ -83,13 +83,13 @@ public struct SnapshotOwner: Sendable, Hashable {
 }
 
 extension SnapshotReader {
-    public func list(of owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing {
+    package func list(of owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing {
         owner.share(of: try await self.list())
     }
 }
 
 extension SnapshotStore {
-    public func list(of owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing {
+    package func list(of owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing {
         owner.share(of: try await self.listAll(for: owner))
     }
 
@@ -126,7 +126,7 @@ extension SnapshotStore {
 
     /// Lists the cluster's snapshots as ``SnapshotReader/list(of:)`` does. If the cluster may write, it also takes ownership of
     /// the store, and marks the snapshots that have no mark of it yet.
-    public func tend(_ owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing {
+    package func tend(_ owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing {
         var all = try await self.listAll(for: owner)
         if all.conflict == nil, owner.claimsStore {
             // A read-only or full store can still be restored from. The next snapshot reports why it cannot be written.
@@ -156,7 +156,7 @@ extension SnapshotStore {
 
     /// Takes ownership of the store, and returns it for writing.
     /// - Throws: ``BackupError/Code/refused`` if it belongs to another cluster or term.
-    public func claimed(by owner: SnapshotOwner) async throws(BackupError) -> any SnapshotStore {
+    package func claimed(by owner: SnapshotOwner) async throws(BackupError) -> any SnapshotStore {
         if let conflict = try await self.conflict(of: owner, among: try await self.list().snapshots, claiming: true) {
             throw BackupError(.refused, "the backup store is not written to, because \(conflict)")
         }
@@ -166,7 +166,7 @@ extension SnapshotStore {
 
     /// Leaves the snapshots of a deleted cluster to the next one of its name, and removes its record and its ownership. Does
     /// nothing in a store that the cluster has lost.
-    public func release(_ owner: SnapshotOwner) async throws(BackupError) {
+    package func release(_ owner: SnapshotOwner) async throws(BackupError) {
         let all = try await self.list().snapshots
         guard try await self.conflict(of: owner, among: all, claiming: false) == nil else { return }
         let store = self.fenced(for: owner.boundWriter)

@@ -1,7 +1,7 @@
-public import Platform
+package import Platform
 
 /// What can be seen of a ``SnapshotStore``, for those who change nothing.
-public protocol SnapshotReader: Sendable {
+package protocol SnapshotReader: Sendable {
     /// Every whole snapshot, oldest first. One whose manifest or file is damaged is left out and named in `damaged`.
     func list() async throws(BackupError) -> SnapshotListing
     /// The cluster's own snapshots: all that it may count, remove, and restore without being told which.
@@ -10,7 +10,7 @@ public protocol SnapshotReader: Sendable {
 
 /// Where the snapshots of one cluster are kept. A snapshot is listed only once it is whole: its bytes are hashed while
 /// they arrive, written under a temporary name, synced, renamed, and described by a manifest that is written last.
-public protocol SnapshotStore: SnapshotReader {
+package protocol SnapshotStore: SnapshotReader {
     /// Refuses where the store lacks space for a snapshot of this many bytes. Does nothing where the free space is not known.
     func requireSpace(for sizeBytes: Int64) async throws(BackupError)
     /// Begins to receive a snapshot, and removes what unfinished ones left.
@@ -43,24 +43,24 @@ public protocol SnapshotStore: SnapshotReader {
 }
 
 extension SnapshotStore {
-    public func requireSpace(for sizeBytes: Int64) async throws(BackupError) {}
+    package func requireSpace(for sizeBytes: Int64) async throws(BackupError) {}
 
-    public func begin(_ name: String) async throws(BackupError) -> any SnapshotWriter {
+    package func begin(_ name: String) async throws(BackupError) -> any SnapshotWriter {
         try await self.begin(name, streaming: nil)
     }
 
-    public func remove(_ manifest: SnapshotManifest) async throws(BackupError) { try await self.remove([manifest]) }
+    package func remove(_ manifest: SnapshotManifest) async throws(BackupError) { try await self.remove([manifest]) }
 
-    public func verify(_ manifest: SnapshotManifest) async throws(BackupError) {
+    package func verify(_ manifest: SnapshotManifest) async throws(BackupError) {
         try await self.verify(manifest) { _, _ in }
     }
 }
 
 /// What a look into a store of snapshots found.
-public struct SnapshotListing: Sendable, Hashable {
-    public var snapshots: [SnapshotManifest]
+package struct SnapshotListing: Sendable, Hashable {
+    package var snapshots: [SnapshotManifest]
     /// What is wrong with each damaged manifest or file, by name.
-    public var damaged: [String: String]
+    package var damaged: [String: String]
     /// The manifests in ``damaged`` that could not be read, and so may be intact.
     package var unreadable: Set<String> = []
     /// The manifests in ``damaged`` whose snapshot is missing or has the wrong size, each with the name of that file.
@@ -73,15 +73,15 @@ public struct SnapshotListing: Sendable, Hashable {
     package var siteClusters: Set<String> = []
     package static let sitePrefix = ".site."
     /// Whole ones that are not of the cluster that was asked for, oldest first.
-    public var others: [SnapshotManifest] = []
+    package var others: [SnapshotManifest] = []
     /// Why the cluster that was asked for may not write to the store; nil if it may.
-    public var conflict: OwnershipConflict?
+    package var conflict: OwnershipConflict?
     /// The ID in the store's `.owners.json`; nil if it has none, or no cluster was asked for.
     package var storeID: String?
     /// Empty if no cluster was asked for.
     package var otherClusters = OtherClusters()
     /// See ``BackupFiles/limitation``.
-    public var limitation: String?
+    package var limitation: String?
     /// The names of the snapshots that the store has a pin for.
     package var pinned: Set<String> = []
     /// The names of the pins whose snapshot is damaged or missing.
@@ -97,7 +97,7 @@ public struct SnapshotListing: Sendable, Hashable {
     /// Why ``earlierBackups`` would not be found if the bucket were emptied.
     package var versionListingFailure: String?
 
-    public init(snapshots: [SnapshotManifest], damaged: [String: String]) {
+    package init(snapshots: [SnapshotManifest], damaged: [String: String]) {
         self.snapshots = snapshots
         self.damaged = damaged
     }
@@ -109,7 +109,7 @@ public struct SnapshotListing: Sendable, Hashable {
 }
 
 /// Receives one snapshot.
-public protocol SnapshotWriter: Sendable {
+package protocol SnapshotWriter: Sendable {
     /// The next bytes of the stream, the trailing SHA-256 included.
     func write(_ bytes: [UInt8]) async throws(BackupError)
     /// Checks the trailing hash, reads the labels from inside the file, and makes it durable and listed.
@@ -119,19 +119,19 @@ public protocol SnapshotWriter: Sendable {
 }
 
 /// What the snapshot file itself does not say.
-public struct SnapshotLabels: Sendable, Hashable {
-    public var cluster: String
+package struct SnapshotLabels: Sendable, Hashable {
+    package var cluster: String
     /// The mark of the cluster that it belongs to; empty in a snapshot from before there were marks.
-    public var uid: String
+    package var uid: String
     /// Hexadecimal, as the member answered on the connection the snapshot came over.
-    public var clusterID: String
+    package var clusterID: String
     /// The name of the member it was streamed from.
-    public var member: String
-    public var takenAt: Timestamp
+    package var member: String
+    package var takenAt: Timestamp
     /// What that member said of its keys; nil where it was not asked, or could not tell.
-    public var memberHash: MemberHash?
+    package var memberHash: MemberHash?
     /// The etcd release that the member reported, such as `3.5.30`; nil in older manifests.
-    public var etcdVersion: String?
+    package var etcdVersion: String?
     /// The IDs of the earlier etcd clusters whose data this one continues, hexadecimal and sorted.
     package var ancestorClusterIDs: [String] = []
     /// The fingerprints of the restore requests that the data has been through, oldest first.
@@ -160,7 +160,7 @@ public struct SnapshotLabels: Sendable, Hashable {
     /// The uid of the cluster that took the snapshot, whichever owns it now; empty in older snapshots.
     package var originUID: String { self.overriddenUID ?? self.uid }
 
-    public init(cluster: String, uid: String = "", clusterID: String, member: String, takenAt: Timestamp) {
+    package init(cluster: String, uid: String = "", clusterID: String, member: String, takenAt: Timestamp) {
         self.cluster = cluster
         self.uid = uid
         self.clusterID = clusterID
@@ -177,25 +177,25 @@ public struct SnapshotLabels: Sendable, Hashable {
 }
 
 /// The manifest of one snapshot. It has the hash of the manifest before it, so that a missing or changed one shows.
-public struct SnapshotManifest: Sendable, Hashable {
-    public var name: String
+package struct SnapshotManifest: Sendable, Hashable {
+    package var name: String
     /// `file:///…/orders-20261122T230000Z.snapshot`
-    public var uri: String
-    public var labels: SnapshotLabels
+    package var uri: String
+    package var labels: SnapshotLabels
     /// Bytes of the snapshot, the trailing hash included, before any compression or encryption.
-    public var sizeBytes: Int64
+    package var sizeBytes: Int64
     /// Hexadecimal SHA-256 of the database image, which is also the file's last 32 bytes.
-    public var sha256: String
+    package var sha256: String
     /// Read from inside the file.
-    public var contents: SnapshotContents
+    package var contents: SnapshotContents
     /// Hexadecimal SHA-256 of the predecessor's manifest file; empty for the first.
-    public var previous: String
+    package var previous: String
     /// The predecessor's name; empty for the first.
-    public var previousName: String
+    package var previousName: String
     /// One more than the predecessor's; 0 in manifests written before there were numbers.
-    public var number: Int64
+    package var number: Int64
     /// Nil if the file is neither compressed nor encrypted.
-    public var stored: StoredForm?
+    package var stored: StoredForm?
     /// The ``BackupFile/coldStorageClass`` of the snapshot's file. It comes from a listing, and is not stored.
     package var coldStorageClass: String?
     /// The divergences of its timeline in manifests that a listing leaves out, because their snapshots are damaged. Not stored.
@@ -207,9 +207,9 @@ public struct SnapshotManifest: Sendable, Hashable {
     }
 
     /// Bytes of the file in the store.
-    public var storedBytes: Int64 { self.stored?.sizeBytes ?? self.sizeBytes }
+    package var storedBytes: Int64 { self.stored?.sizeBytes ?? self.sizeBytes }
 
-    public init(
+    package init(
         name: String, uri: String, labels: SnapshotLabels, sizeBytes: Int64, sha256: String, contents: SnapshotContents,
         previous: String, previousName: String = "", number: Int64 = 0
     ) {
@@ -226,26 +226,26 @@ public struct SnapshotManifest: Sendable, Hashable {
 }
 
 /// The contents of a snapshot, read from its pages.
-public struct SnapshotContents: Sendable, Hashable {
+package struct SnapshotContents: Sendable, Hashable {
     /// The highest of any key, as `etcdutl snapshot status` tells it; 0 without keys.
-    public var revision: Int64
-    public var compactRevision: Int64
+    package var revision: Int64
+    package var compactRevision: Int64
     /// `consistent_index` and `term` of the `meta` bucket; the term is 0 in files of etcd 3.4.
-    public var raftIndex: UInt64
-    public var raftTerm: UInt64
+    package var raftIndex: UInt64
+    package var raftTerm: UInt64
     /// Live keys, and rows of the `key` bucket, history included.
-    public var keys: Int64
-    public var rows: Int64
+    package var keys: Int64
+    package var rows: Int64
     /// Ids of the members, hexadecimal, sorted.
-    public var members: [String]
+    package var members: [String]
     /// Whether etcd asks everybody for a user who comes to this data; nil where nobody has looked, as for manifests of earlier
     /// versions.
-    public var isAuthEnabled: Bool?
+    package var isAuthEnabled: Bool?
 
     /// The revision of a member that has this data: a store without keys begins at 1.
-    public var reached: Int64 { max(self.revision, 1) }
+    package var reached: Int64 { max(self.revision, 1) }
 
-    public init(
+    package init(
         revision: Int64, compactRevision: Int64, raftIndex: UInt64, raftTerm: UInt64, keys: Int64, rows: Int64,
         members: [String], isAuthEnabled: Bool? = nil
     ) {
@@ -261,8 +261,8 @@ public struct SnapshotContents: Sendable, Hashable {
 }
 
 /// What a backup store could not do.
-public struct BackupError: Error, Hashable, CustomStringConvertible {
-    public enum Code: Sendable, Hashable {
+package struct BackupError: Error, Hashable, CustomStringConvertible {
+    package enum Code: Sendable, Hashable {
         /// The stream broke off, or its hash does not match.
         case incomplete
         /// A file is damaged; the message names it and the offset.
@@ -283,17 +283,17 @@ public struct BackupError: Error, Hashable, CustomStringConvertible {
         case disk
     }
 
-    public var code: Code
-    public var message: String
+    package var code: Code
+    package var message: String
     /// Whether it stays so until a person does something, though its code alone would not say so.
-    public var isLasting: Bool
+    package var isLasting: Bool
     /// Whether a write on this host failed for lack of space. No backup may be skipped because of that.
     package var isOutOfSpace = false
     /// The file or store that the error is about, and the message without it; nil unless they were given separately.
     private(set) var path: String?
     private(set) var cause: String?
 
-    public init(_ code: Code, _ message: String, isLasting: Bool = false) {
+    package init(_ code: Code, _ message: String, isLasting: Bool = false) {
         self.code = code
         self.message = message
         self.isLasting = isLasting
@@ -306,7 +306,7 @@ public struct BackupError: Error, Hashable, CustomStringConvertible {
     }
 
     /// Whether it is of no use to wait: a person has to do what the message says.
-    public var needsPerson: Bool { self.isLasting || [.denied, .full, .refused, .needsIdentity].contains(self.code) }
+    package var needsPerson: Bool { self.isLasting || [.denied, .full, .refused, .needsIdentity].contains(self.code) }
 
-    public var description: String { self.message }
+    package var description: String { self.message }
 }

@@ -2,19 +2,19 @@ internal import Codecs
 package import Platform
 
 /// Identifies who writes to a backup store: a cluster, and the term of its controller.
-public struct StoreWriter: Sendable, Hashable {
+package struct StoreWriter: Sendable, Hashable {
     /// `default/orders`
-    public var cluster: String
-    public var uid: String
+    package var cluster: String
+    package var uid: String
     /// Rises each time a controller takes the cluster over; 0 if none has.
-    public var term: Int64
+    package var term: Int64
     /// Whether it may take the store from an earlier term of the same cluster. False for a cluster that was recovered from a
     /// copy, in every store except that copy: the original cluster may still be running.
-    public var replacesEarlierTerm: Bool
+    package var replacesEarlierTerm: Bool
     /// If set, it may not write to a store with another ID, even if that lists it.
     package var requiredStoreID: String?
 
-    public init(cluster: String, uid: String, term: Int64 = 0, replacesEarlierTerm: Bool = true) {
+    package init(cluster: String, uid: String, term: Int64 = 0, replacesEarlierTerm: Bool = true) {
         self.cluster = cluster
         self.uid = uid
         self.term = term
@@ -23,7 +23,7 @@ public struct StoreWriter: Sendable, Hashable {
 }
 
 /// Why a cluster may not write to its backup store. Reading is always allowed.
-public enum OwnershipConflict: Sendable, Hashable, CustomStringConvertible {
+package enum OwnershipConflict: Sendable, Hashable, CustomStringConvertible {
     /// Another controller recovered this cluster, and took the store in a later term.
     case laterTerm(Int64)
     /// A new cluster of the same name, with this uid, took the store.
@@ -37,7 +37,7 @@ public enum OwnershipConflict: Sendable, Hashable, CustomStringConvertible {
     /// The cluster has written snapshots here, and finds an empty store or one with another ID: the volume may not be mounted.
     case missing
 
-    public var description: String {
+    package var description: String {
         switch self {
         case .laterTerm(let term): "another controller took over this cluster and its backup store in term \(term)"
         case .superseded(let uid): "a new cluster of the same name (uid \(uid)) took over the backup store"
@@ -56,14 +56,14 @@ public enum OwnershipConflict: Sendable, Hashable, CustomStringConvertible {
 /// and a new `orders` with uid B takes over its store. The file then lists A as superseded by B. If A's controller comes back,
 /// it reads that and stops writing. If A is recovered later, its higher term takes the store back and supersedes B.
 /// No cluster is superseded while its ``SignOfLife`` is fresh.
-public struct StoreOwners: Sendable, Hashable {
-    public struct Entry: Sendable, Hashable {
+package struct StoreOwners: Sendable, Hashable {
+    package struct Entry: Sendable, Hashable {
         /// `default/orders`
-        public var cluster: String
-        public var uid: String
-        public var term: Int64
+        package var cluster: String
+        package var uid: String
+        package var term: Int64
         /// The uid of the cluster that took the store from this one.
-        public var supersededBy: String?
+        package var supersededBy: String?
         /// The number of the newest snapshot that it had then. The snapshots do not show that: the next cluster replaces their
         /// marks, and this one may only have inherited them.
         var lastSnapshotNumber: Int64?
@@ -82,7 +82,7 @@ public struct StoreOwners: Sendable, Hashable {
 
     static let fileName = ".owners.json"
 
-    public private(set) var entries: [Entry] = []
+    package private(set) var entries: [Entry] = []
     /// Assigned when the store is first claimed. It moves with the files, so it does not depend on where they are.
     package private(set) var storeID: String?
     /// The IDs that clusters remember from before this file was lost and written again.
@@ -93,7 +93,7 @@ public struct StoreOwners: Sendable, Hashable {
     package private(set) var isDamaged = false
     private var isStored = false
 
-    public subscript(uid: String) -> Entry? { self.entries.first { $0.uid == uid } }
+    package subscript(uid: String) -> Entry? { self.entries.first { $0.uid == uid } }
 
     /// - Parameters:
     ///   - records: The clusters that have a ``RecordFile`` in the store. Earlier versions wrote only those.
@@ -207,7 +207,7 @@ extension StoreOwners.Entry {
     }
 
     /// Why a controller of this entry's cluster may not write; nil if it may.
-    public func conflict(with writer: StoreWriter) -> OwnershipConflict? {
+    package func conflict(with writer: StoreWriter) -> OwnershipConflict? {
         if self.term > writer.term { return .laterTerm(self.term) }
         if self.term < writer.term { return writer.replacesEarlierTerm ? nil : .original }
         return self.supersededBy.map { .superseded(by: $0) }
@@ -224,7 +224,7 @@ extension StoreOwners {
     ///
     /// A missing or damaged file lists no owners. Records and snapshots then decide, and the next claim replaces the file.
     /// - Parameter folder: Empty, or a name that ends with `/`.
-    public init(reading files: any BackupFiles, in folder: String = "") throws(BackupError) {
+    package init(reading files: any BackupFiles, in folder: String = "") throws(BackupError) {
         // This precedes every upload, so it takes one request.
         self =
             try files.readIfPresent(folder + Self.fileName, limit: Self.limit).map { StoreOwners(decoding: $0) }

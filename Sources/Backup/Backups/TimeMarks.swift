@@ -1,13 +1,13 @@
-public import Platform
+package import Platform
 
 /// Proof that an entry of the log was committed no later than a time: when the archive saw it. In a quiet log the same entry is
 /// marked repeatedly, which proves that nothing followed it until then.
-public struct TimeMark: Sendable, Hashable {
+package struct TimeMark: Sendable, Hashable {
     /// The last entry that was committed at that time, according to the member whose log is archived.
-    public var index: UInt64
-    public var time: Timestamp
+    package var index: UInt64
+    package var time: Timestamp
 
-    public init(index: UInt64, time: Timestamp) {
+    package init(index: UInt64, time: Timestamp) {
         self.index = index
         self.time = time
     }
@@ -21,7 +21,7 @@ extension TimeMark {
     /// Until when nothing is missing, by the marks of one segment, oldest first: an entry is marked again only while no other
     /// follows it. Nil where none is.
     /// - Parameter base: The entry before the segment's first.
-    public static func completeUntil(_ marks: [TimeMark], after base: UInt64) -> Timestamp? {
+    package static func completeUntil(_ marks: [TimeMark], after base: UInt64) -> Timestamp? {
         var last = base
         var until: Timestamp?
         for mark in marks {
@@ -33,10 +33,10 @@ extension TimeMark {
 }
 
 /// Adds marks to a segment. After an error a new marker continues.
-public final class TimeMarker {
+package final class TimeMarker {
     private let file: any DiskFile
     /// Bytes of whole lines. They are durable.
-    public private(set) var end: Int64
+    package private(set) var end: Int64
 
     package init(_ file: any DiskFile, end: Int64) {
         self.file = file
@@ -49,7 +49,7 @@ public final class TimeMarker {
     }
 
     /// Adds a mark durably.
-    public func add(_ mark: TimeMark) throws(BackupError) {
+    package func add(_ mark: TimeMark) throws(BackupError) {
         let line = TimeMarkText.line(mark)
         do throws(DiskError) {
             try self.file.write(line, at: self.end)

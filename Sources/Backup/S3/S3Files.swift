@@ -1,21 +1,21 @@
-public import Backups
+package import Backups
 internal import Glibc
-public import Platform
+package import Platform
 internal import Synchronization
 
 /// The files of a bucket below a prefix, over S3's own API. Nothing is asked of the store before the first call.
 ///
 /// It needs `s3:GetObject`, `s3:PutObject`, `s3:DeleteObject`, `s3:AbortMultipartUpload` on the files, and `s3:ListBucket` and
 /// `s3:ListBucketMultipartUploads` on the bucket.
-public final class S3Files: BackupFiles {
+package final class S3Files: BackupFiles {
     let client: S3Client
     let conditions: ConditionalWriteProbe
     /// The last result of ``versionListingFailure(of:)``.
     let versionProbe = Mutex<(time: Timestamp, failure: String?)?>(nil)
 
-    public var uri: String { self.client.place.uri }
+    package var uri: String { self.client.place.uri }
 
-    public var limitation: String? {
+    package var limitation: String? {
         let headers = self.conditions.missing.joined(separator: " and ")
         guard !headers.isEmpty else { return nil }
         return "\(self.uri) does not support conditional writes (\(headers)). Objects are checked before they are written, but "
@@ -23,14 +23,14 @@ public final class S3Files: BackupFiles {
     }
 
     /// Returns the keys and values of a Secret. It may block.
-    public typealias ReadSecret = @Sendable (SecretName) throws(BackupError) -> [String: String]
+    package typealias ReadSecret = @Sendable (SecretName) throws(BackupError) -> [String: String]
 
     /// - Parameters:
     ///   - environment: Where the place leaves something open: endpoint, region, credentials.
     ///   - connection: Carries what is sent; one can serve all stores.
     ///   - disk: Has the files of credentials and authorities.
     /// - Throws: ``BackupError/Code/refused`` where the place cannot be one.
-    public convenience init(
+    package convenience init(
         _ place: S3Location, environment: [String: String], over connection: any S3Transport,
         disk: any Disk = RealDisk(), clock: any WallClock = SystemClock(), readSecret: ReadSecret? = nil
     ) throws(BackupError) {
@@ -65,12 +65,12 @@ public final class S3Files: BackupFiles {
         return self.client.place.key(name)
     }
 
-    public func list(_ prefix: String) throws(BackupError) -> [BackupFile] {
+    package func list(_ prefix: String) throws(BackupError) -> [BackupFile] {
         try self.bulkList(prefix, after: "", firstPageOnly: false).files
     }
 
     /// The store is asked for folders as such: then one costs no more than a file, however much is in it.
-    public func entries(_ folder: String) throws(BackupError) -> [BackupFile] {
+    package func entries(_ folder: String) throws(BackupError) -> [BackupFile] {
         var (files, folders) = ([BackupFile](), Set<String>())
         try self.pages(folder, delimiter: "/") { page in
             files += page.files
@@ -149,7 +149,7 @@ public final class S3Files: BackupFiles {
     }
 
     /// Reads the first byte: unlike with HEAD, the store then says what is wrong.
-    public func stat(_ name: String) throws(BackupError) -> BackupFile? { try self.stat(name, tries: 4) }
+    package func stat(_ name: String) throws(BackupError) -> BackupFile? { try self.stat(name, tries: 4) }
 
     private func stat(_ name: String, tries: Int) throws(BackupError) -> BackupFile? {
         var request = S3Request(method: "GET", key: try self.key(name), right: "s3:GetObject", tries: tries)
@@ -176,11 +176,11 @@ public final class S3Files: BackupFiles {
         return BackupFile(name: name, size: size, modified: modified.wholeSeconds, tag: tag)
     }
 
-    public func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+    package func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
         try self.read(name, at: offset, count: count, tag: nil).bytes
     }
 
-    public func read(_ file: BackupFile, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+    package func read(_ file: BackupFile, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
         let (bytes, isProven) = try self.read(file.name, at: offset, count: count, tag: file.tag)
         // Where no answer has told the tag, the store is asked for it.
         if isProven { return bytes }
@@ -263,7 +263,7 @@ public final class S3Files: BackupFiles {
     }
 
     @discardableResult
-    public func put(_ name: String, _ body: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
+    package func put(_ name: String, _ body: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
         var request = S3Request(method: "PUT", key: try self.key(name), body: body, right: "s3:PutObject")
         let support = try self.conditions.support(of: condition)
         let what = condition == .absent ? "it already exists" : "it was changed concurrently"
@@ -318,13 +318,13 @@ public final class S3Files: BackupFiles {
         return S3Response(status: 200, headers: ["etag": file.tag], body: [])
     }
 
-    public func upload(_ name: String) throws(BackupError) -> any BackupUpload {
+    package func upload(_ name: String) throws(BackupError) -> any BackupUpload {
         _ = try self.key(name)
         // The probe also finds a store that refuses writes, before gigabytes have been sent.
         return S3Upload(self, name, try self.conditions.support(of: .absent))
     }
 
-    public func remove(_ names: [String]) throws(BackupError) {
+    package func remove(_ names: [String]) throws(BackupError) {
         for name in names {
             let request = S3Request(method: "DELETE", key: try self.key(name), right: "s3:DeleteObject")
             _ = try self.client.call(request, accepting: ["NoSuchKey"])
@@ -332,10 +332,10 @@ public final class S3Files: BackupFiles {
     }
 
     /// A bucket has as much room as is paid for.
-    public func freeBytes() -> Int64? { nil }
+    package func freeBytes() -> Int64? { nil }
 
     /// Uploads that nobody completes are kept for ever, seen by no LIST, and billed.
-    public func sweep() throws(BackupError) {
+    package func sweep() throws(BackupError) {
         var request = S3Request(
             method: "GET", key: "", right: "s3:ListBucketMultipartUploads", root: "ListMultipartUploadsResult")
         let query = [("uploads", ""), ("prefix", self.client.place.key(""))]

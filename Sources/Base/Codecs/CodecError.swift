@@ -1,6 +1,6 @@
 /// Why a file could not be compressed, encrypted or decoded. No message quotes a private key or decoded content.
-public struct CodecError: Error, Hashable, CustomStringConvertible {
-    public enum Code: Sendable, Hashable {
+package struct CodecError: Error, Hashable, CustomStringConvertible {
+    package enum Code: Sendable, Hashable {
         /// The bytes are truncated, changed, or in an unsupported variant of their format.
         case damaged
         /// The file is encrypted, and none of the identities opens it.
@@ -9,12 +9,12 @@ public struct CodecError: Error, Hashable, CustomStringConvertible {
         case invalidKey
     }
 
-    public var code: Code
-    public var message: String
+    package var code: Code
+    package var message: String
     /// Whether the file may be intact, although the code is `damaged`: it failed no check, but cannot be decoded here.
     package var isUnsupported = false
 
-    public init(_ code: Code, _ message: String) {
+    package init(_ code: Code, _ message: String) {
         self.code = code
         self.message = message
     }
@@ -25,5 +25,5 @@ public struct CodecError: Error, Hashable, CustomStringConvertible {
         self.isUnsupported = true
     }
 
-    public var description: String { self.message }
+    package var description: String { self.message }
 }

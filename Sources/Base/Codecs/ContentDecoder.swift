@@ -1,6 +1,6 @@
 /// Decodes a stream in constant memory, however much it expands. The caller alternates between ``append(_:)`` and calling
 /// ``next(isAtEnd:)`` until that returns nil.
-public protocol StreamDecoder: AnyObject {
+package protocol StreamDecoder: AnyObject {
     func append(_ bytes: [UInt8])
     /// Returns the next decoded bytes, or nil if more input is needed.
     /// - Parameter isAtEnd: Whether all input was appended. Nil then means that the stream is complete.
@@ -8,14 +8,14 @@ public protocol StreamDecoder: AnyObject {
 }
 
 /// A compression or encryption format, recognized by the first bytes of a file.
-public enum ContentFormat: Sendable, Hashable, CaseIterable {
+package enum ContentFormat: Sendable, Hashable, CaseIterable {
     case age, zstd, gzip, zip
 
     /// How many bytes are needed to recognize any format.
-    public static let prefixSize = 32
+    package static let prefixSize = 32
 
     /// Nil for anything else, which includes all of etcd's own files.
-    public init?(of prefix: some Collection<UInt8>) {
+    package init?(of prefix: some Collection<UInt8>) {
         guard let format = Self.allCases.first(where: { $0.matches(prefix) }) else { return nil }
         self = format
     }
@@ -35,9 +35,9 @@ public enum ContentFormat: Sendable, Hashable, CaseIterable {
 
 /// Decodes whatever a stream turns out to be: age around zstd or gzip, one of them alone, or plain bytes. A zip archive is not
 /// a stream; see ``ZipEntry``.
-public final class ContentDecoder: StreamDecoder {
+package final class ContentDecoder: StreamDecoder {
     /// Called only for an encrypted stream, so that a missing identity file does not stop a plain one.
-    public typealias Identities = () throws(CodecError) -> [AgeIdentity]
+    package typealias Identities = () throws(CodecError) -> [AgeIdentity]
 
     /// Nil inside an encrypted stream, where only compression is recognized.
     private let identities: Identities?
@@ -46,15 +46,15 @@ public final class ContentDecoder: StreamDecoder {
     /// Decodes what `outer` has decrypted, or taken out of its armor.
     private var inner: ContentDecoder?
 
-    public init(identities: Identities?) {
+    package init(identities: Identities?) {
         self.identities = identities
     }
 
-    public func append(_ bytes: [UInt8]) {
+    package func append(_ bytes: [UInt8]) {
         if let outer { outer.append(bytes) } else { self.prefix += bytes }
     }
 
-    public func next(isAtEnd: Bool) throws(CodecError) -> [UInt8]? {
+    package func next(isAtEnd: Bool) throws(CodecError) -> [UInt8]? {
         if self.outer == nil, isAtEnd || self.prefix.count >= ContentFormat.prefixSize { self.recognize() }
         guard let outer else { return nil }
         guard let inner else { return try outer.next(isAtEnd: isAtEnd) }
@@ -83,14 +83,14 @@ public final class ContentDecoder: StreamDecoder {
 }
 
 /// Passes bytes on unchanged.
-public final class IdentityDecoder: StreamDecoder {
+package final class IdentityDecoder: StreamDecoder {
     private var input: [UInt8] = []
 
-    public init() {}
+    package init() {}
 
-    public func append(_ bytes: [UInt8]) { self.input += bytes }
+    package func append(_ bytes: [UInt8]) { self.input += bytes }
 
-    public func next(isAtEnd: Bool) -> [UInt8]? {
+    package func next(isAtEnd: Bool) -> [UInt8]? {
         defer { self.input = [] }
         return self.input.isEmpty ? nil : self.input
     }

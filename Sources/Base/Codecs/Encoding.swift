@@ -1,36 +1,36 @@
 /// How backups are stored: compressed with zstd, then encrypted with age. Either step is optional.
-public struct Encoding: Sendable, Hashable {
-    public var compresses: Bool
+package struct Encoding: Sendable, Hashable {
+    package var compresses: Bool
     /// Empty for no encryption. The identity of any one of them decrypts.
-    public var recipients: [AgeRecipient]
+    package var recipients: [AgeRecipient]
 
-    public static let plain = Encoding()
+    package static let plain = Encoding()
 
-    public init(compresses: Bool = false, recipients: [AgeRecipient] = []) {
+    package init(compresses: Bool = false, recipients: [AgeRecipient] = []) {
         self.compresses = compresses
         self.recipients = recipients
     }
 
-    public var isPlain: Bool { self == .plain }
+    package var isPlain: Bool { self == .plain }
 
     /// Encodes bytes that are all in memory.
-    public func encode(_ bytes: [UInt8]) throws(CodecError) -> [UInt8] {
+    package func encode(_ bytes: [UInt8]) throws(CodecError) -> [UInt8] {
         try ContentEncoder(self).encode(bytes, isLast: true)
     }
 }
 
 /// Encodes one stream in constant memory.
-public final class ContentEncoder {
+package final class ContentEncoder {
     private let compressor: ZstdEncoder?
     private let encryptor: AgeEncoder?
 
-    public init(_ encoding: Encoding) throws(CodecError) {
+    package init(_ encoding: Encoding) throws(CodecError) {
         self.compressor = encoding.compresses ? ZstdEncoder() : nil
         self.encryptor = encoding.recipients.isEmpty ? nil : try AgeEncoder(to: encoding.recipients)
     }
 
     /// Returns the encoded bytes that are ready, which may be none unless `isLast`.
-    public func encode(_ bytes: [UInt8], isLast: Bool) throws(CodecError) -> [UInt8] {
+    package func encode(_ bytes: [UInt8], isLast: Bool) throws(CodecError) -> [UInt8] {
         let compressed = try self.compressor?.encode(bytes, isLast: isLast) ?? bytes
         return try self.encryptor?.encode(compressed, isLast: isLast) ?? compressed
     }

@@ -1,18 +1,18 @@
 internal import CZlib
-public import Platform
+package import Platform
 
 /// The one file in a zip archive, as K3s, RKE2 and RKE store a snapshot.
 ///
 /// Format: PKWARE's APPNOTE.TXT, with its ZIP64 extensions for files above 4 GiB.
-public struct ZipEntry: Sendable {
+package struct ZipEntry: Sendable {
     /// Why an archive cannot be read.
-    public enum Failure: Error {
+    package enum Failure: Error {
         case disk(DiskError)
         case format(CodecError)
     }
 
     /// Where its stored bytes are in the archive.
-    public private(set) var range: Range<Int64> = 0..<0
+    package private(set) var range: Range<Int64> = 0..<0
     private var name = ""
     private var method: Int64 = 0
     private var isEncrypted = false
@@ -22,7 +22,7 @@ public struct ZipEntry: Sendable {
     private static let maxDirectorySize: Int64 = 1 << 20
 
     /// Finds the only file, not counting RKE's cluster state and the metadata that macOS adds. Blocks.
-    public init(onlyIn archive: any DiskFile) throws(Failure) {
+    package init(onlyIn archive: any DiskFile) throws(Failure) {
         let files = try Self.entries(of: archive).filter { entry in
             !entry.name.hasSuffix("/") && !entry.name.hasSuffix(".rkestate") && !entry.name.hasPrefix("__MACOSX/")
         }
@@ -38,7 +38,7 @@ public struct ZipEntry: Sendable {
     }
 
     /// Decodes the bytes of ``range``, and compares the result with the entry's CRC-32.
-    public func decoder() -> any StreamDecoder {
+    package func decoder() -> any StreamDecoder {
         CheckedDecoder(self.method == 8 ? Inflater(isGzip: false) : IdentityDecoder(), expected: self.checksum)
     }
 

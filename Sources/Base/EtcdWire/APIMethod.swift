@@ -1,15 +1,15 @@
 /// A method of etcd's client API: its path, and the messages that it takes and answers.
-public struct APIMethod: Sendable {
+package struct APIMethod: Sendable {
     /// gRPC's: `/etcdserverpb.KV/Range`.
-    public let path: String
+    package let path: String
     /// What follows `/v3/` in the JSON gateway: `kv/range`.
-    public let gatewayPath: String
-    public let request: any ListedMessage.Type
-    public let response: any ListedMessage.Type
-    public let form: Form
+    package let gatewayPath: String
+    package let request: any ListedMessage.Type
+    package let response: any ListedMessage.Type
+    package let form: Form
 
     /// Who speaks more than once.
-    public enum Form: Sendable, Hashable {
+    package enum Form: Sendable, Hashable {
         case unary
         /// One request, many answers.
         case answers
@@ -28,7 +28,7 @@ public struct APIMethod: Sendable {
         self.form = form
     }
 
-    public static let all: [APIMethod] = keys + leases + cluster + users + concurrency
+    package static let all: [APIMethod] = keys + leases + cluster + users + concurrency
 
     private static let keys: [APIMethod] = [
         APIMethod("/etcdserverpb.KV/Range", "kv/range", RangeRequest.self, RangeResponse.self),

@@ -1,40 +1,40 @@
 /// Asks for a token.
-public struct AuthenticateRequest: ListedMessage {
-    public var name: String = ""
-    public var password: String = ""
+package struct AuthenticateRequest: ListedMessage {
+    package var name: String = ""
+    package var password: String = ""
 
-    public init() {}
+    package init() {}
 
-    public init(name: String = "", password: String = "") {
+    package init(name: String = "", password: String = "") {
         self.name = name
         self.password = password
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "name", &self.name)
         try fields.string(2, "password", &self.password)
     }
 }
 
 /// Makes a user.
-public struct AuthUserAddRequest: ListedMessage {
-    public var name: String = ""
+package struct AuthUserAddRequest: ListedMessage {
+    package var name: String = ""
     /// Empty in log entries since etcd 3.5: see ``hashedPassword``.
-    public var password: String = ""
-    public var options: UserAddOptions?
+    package var password: String = ""
+    package var options: UserAddOptions?
     /// Base 64 of the password's bcrypt hash.
-    public var hashedPassword: String = ""
+    package var hashedPassword: String = ""
 
-    public init() {}
+    package init() {}
 
-    public init(name: String = "", password: String = "", options: UserAddOptions? = nil, hashedPassword: String = "") {
+    package init(name: String = "", password: String = "", options: UserAddOptions? = nil, hashedPassword: String = "") {
         self.name = name
         self.password = password
         self.options = options
         self.hashedPassword = hashedPassword
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "name", &self.name)
         try fields.string(2, "password", &self.password)
         try fields.message(3, "options", &self.options)
@@ -43,22 +43,22 @@ public struct AuthUserAddRequest: ListedMessage {
 }
 
 /// Changes a user's password.
-public struct AuthUserChangePasswordRequest: ListedMessage {
-    public var name: String = ""
+package struct AuthUserChangePasswordRequest: ListedMessage {
+    package var name: String = ""
     /// Empty in log entries since etcd 3.5: see ``hashedPassword``.
-    public var password: String = ""
+    package var password: String = ""
     /// Base 64 of the password's bcrypt hash.
-    public var hashedPassword: String = ""
+    package var hashedPassword: String = ""
 
-    public init() {}
+    package init() {}
 
-    public init(name: String = "", password: String = "", hashedPassword: String = "") {
+    package init(name: String = "", password: String = "", hashedPassword: String = "") {
         self.name = name
         self.password = password
         self.hashedPassword = hashedPassword
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "name", &self.name)
         try fields.string(2, "password", &self.password)
         try fields.string(3, "hashedPassword", &self.hashedPassword)
@@ -66,75 +66,75 @@ public struct AuthUserChangePasswordRequest: ListedMessage {
 }
 
 /// Gives a user a role.
-public struct AuthUserGrantRoleRequest: ListedMessage {
-    public var user: String = ""
-    public var role: String = ""
+package struct AuthUserGrantRoleRequest: ListedMessage {
+    package var user: String = ""
+    package var role: String = ""
 
-    public init() {}
+    package init() {}
 
-    public init(user: String = "", role: String = "") {
+    package init(user: String = "", role: String = "") {
         self.user = user
         self.role = role
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "user", &self.user)
         try fields.string(2, "role", &self.role)
     }
 }
 
 /// Takes a role from a user.
-public struct AuthUserRevokeRoleRequest: ListedMessage {
-    public var name: String = ""
-    public var role: String = ""
+package struct AuthUserRevokeRoleRequest: ListedMessage {
+    package var name: String = ""
+    package var role: String = ""
 
-    public init() {}
+    package init() {}
 
-    public init(name: String = "", role: String = "") {
+    package init(name: String = "", role: String = "") {
         self.name = name
         self.role = role
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "name", &self.name)
         try fields.string(2, "role", &self.role)
     }
 }
 
 /// Gives a role a permission.
-public struct AuthRoleGrantPermissionRequest: ListedMessage {
+package struct AuthRoleGrantPermissionRequest: ListedMessage {
     /// The role.
-    public var name: String = ""
-    public var perm: Permission?
+    package var name: String = ""
+    package var perm: Permission?
 
-    public init() {}
+    package init() {}
 
-    public init(name: String = "", perm: Permission? = nil) {
+    package init(name: String = "", perm: Permission? = nil) {
         self.name = name
         self.perm = perm
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "name", &self.name)
         try fields.message(2, "perm", &self.perm)
     }
 }
 
 /// Takes a permission from a role.
-public struct AuthRoleRevokePermissionRequest: ListedMessage {
-    public var role: String = ""
-    public var key: [UInt8] = []
-    public var rangeEnd: [UInt8] = []
+package struct AuthRoleRevokePermissionRequest: ListedMessage {
+    package var role: String = ""
+    package var key: [UInt8] = []
+    package var rangeEnd: [UInt8] = []
 
-    public init() {}
+    package init() {}
 
-    public init(role: String = "", key: [UInt8] = [], rangeEnd: [UInt8] = []) {
+    package init(role: String = "", key: [UInt8] = [], rangeEnd: [UInt8] = []) {
         self.role = role
         self.key = key
         self.rangeEnd = rangeEnd
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "role", &self.role)
         try fields.bytes(2, "key", &self.key)
         try fields.bytes(3, "range_end", &self.rangeEnd)
@@ -142,21 +142,21 @@ public struct AuthRoleRevokePermissionRequest: ListedMessage {
 }
 
 /// Whether requests need a user.
-public struct AuthStatusResponse: ListedMessage {
-    public var header = ResponseHeader()
-    public var enabled: Bool = false
+package struct AuthStatusResponse: ListedMessage {
+    package var header = ResponseHeader()
+    package var enabled: Bool = false
     /// Counts the changes of users and roles.
-    public var authRevision: UInt64 = 0
+    package var authRevision: UInt64 = 0
 
-    public init() {}
+    package init() {}
 
-    public init(header: ResponseHeader = ResponseHeader(), enabled: Bool = false, authRevision: UInt64 = 0) {
+    package init(header: ResponseHeader = ResponseHeader(), enabled: Bool = false, authRevision: UInt64 = 0) {
         self.header = header
         self.enabled = enabled
         self.authRevision = authRevision
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
         try fields.bool(2, "enabled", &self.enabled)
         try fields.uint64(3, "authRevision", &self.authRevision)
@@ -164,90 +164,90 @@ public struct AuthStatusResponse: ListedMessage {
 }
 
 /// A token to send with requests.
-public struct AuthenticateResponse: ListedMessage {
-    public var header = ResponseHeader()
-    public var token: String = ""
+package struct AuthenticateResponse: ListedMessage {
+    package var header = ResponseHeader()
+    package var token: String = ""
 
-    public init() {}
+    package init() {}
 
-    public init(header: ResponseHeader = ResponseHeader(), token: String = "") {
+    package init(header: ResponseHeader = ResponseHeader(), token: String = "") {
         self.header = header
         self.token = token
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
         try fields.string(2, "token", &self.token)
     }
 }
 
 /// The roles of a user.
-public struct AuthUserGetResponse: ListedMessage {
-    public var header = ResponseHeader()
-    public var roles: [String] = []
+package struct AuthUserGetResponse: ListedMessage {
+    package var header = ResponseHeader()
+    package var roles: [String] = []
 
-    public init() {}
+    package init() {}
 
-    public init(header: ResponseHeader = ResponseHeader(), roles: [String] = []) {
+    package init(header: ResponseHeader = ResponseHeader(), roles: [String] = []) {
         self.header = header
         self.roles = roles
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
         try fields.string(2, "roles", &self.roles)
     }
 }
 
 /// Every user.
-public struct AuthUserListResponse: ListedMessage {
-    public var header = ResponseHeader()
-    public var users: [String] = []
+package struct AuthUserListResponse: ListedMessage {
+    package var header = ResponseHeader()
+    package var users: [String] = []
 
-    public init() {}
+    package init() {}
 
-    public init(header: ResponseHeader = ResponseHeader(), users: [String] = []) {
+    package init(header: ResponseHeader = ResponseHeader(), users: [String] = []) {
         self.header = header
         self.users = users
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
         try fields.string(2, "users", &self.users)
     }
 }
 
 /// The permissions of a role.
-public struct AuthRoleGetResponse: ListedMessage {
-    public var header = ResponseHeader()
-    public var perm: [Permission] = []
+package struct AuthRoleGetResponse: ListedMessage {
+    package var header = ResponseHeader()
+    package var perm: [Permission] = []
 
-    public init() {}
+    package init() {}
 
-    public init(header: ResponseHeader = ResponseHeader(), perm: [Permission] = []) {
+    package init(header: ResponseHeader = ResponseHeader(), perm: [Permission] = []) {
         self.header = header
         self.perm = perm
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
         try fields.message(2, "perm", &self.perm)
     }
 }
 
 /// Every role.
-public struct AuthRoleListResponse: ListedMessage {
-    public var header = ResponseHeader()
-    public var roles: [String] = []
+package struct AuthRoleListResponse: ListedMessage {
+    package var header = ResponseHeader()
+    package var roles: [String] = []
 
-    public init() {}
+    package init() {}
 
-    public init(header: ResponseHeader = ResponseHeader(), roles: [String] = []) {
+    package init(header: ResponseHeader = ResponseHeader(), roles: [String] = []) {
         self.header = header
         self.roles = roles
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
         try fields.string(2, "roles", &self.roles)
     }

@@ -1,15 +1,15 @@
 /// A member of a cluster.
-public struct Member: ListedMessage {
-    public var id: UInt64 = 0
+package struct Member: ListedMessage {
+    package var id: UInt64 = 0
     /// Empty until the member has started.
-    public var name: String = ""
-    public var peerURLs: [String] = []
-    public var clientURLs: [String] = []
-    public var isLearner: Bool = false
+    package var name: String = ""
+    package var peerURLs: [String] = []
+    package var clientURLs: [String] = []
+    package var isLearner: Bool = false
 
-    public init() {}
+    package init() {}
 
-    public init(
+    package init(
         id: UInt64 = 0, name: String = "", peerURLs: [String] = [], clientURLs: [String] = [], isLearner: Bool = false
     ) {
         self.id = id
@@ -19,7 +19,7 @@ public struct Member: ListedMessage {
         self.isLearner = isLearner
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.uint64(1, "ID", &self.id)
         try fields.string(2, "name", &self.name)
         try fields.string(3, "peerURLs", &self.peerURLs)
@@ -29,38 +29,38 @@ public struct Member: ListedMessage {
 }
 
 /// Adds a member.
-public struct MemberAddRequest: ListedMessage {
-    public var peerURLs: [String] = []
-    public var isLearner: Bool = false
+package struct MemberAddRequest: ListedMessage {
+    package var peerURLs: [String] = []
+    package var isLearner: Bool = false
 
-    public init() {}
+    package init() {}
 
-    public init(peerURLs: [String] = [], isLearner: Bool = false) {
+    package init(peerURLs: [String] = [], isLearner: Bool = false) {
         self.peerURLs = peerURLs
         self.isLearner = isLearner
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "peerURLs", &self.peerURLs)
         try fields.bool(2, "isLearner", &self.isLearner)
     }
 }
 
 /// Answers an addition.
-public struct MemberAddResponse: ListedMessage {
-    public var header = ResponseHeader()
-    public var member: Member? = nil
-    public var members: [Member] = []
+package struct MemberAddResponse: ListedMessage {
+    package var header = ResponseHeader()
+    package var member: Member? = nil
+    package var members: [Member] = []
 
-    public init() {}
+    package init() {}
 
-    public init(header: ResponseHeader = ResponseHeader(), member: Member? = nil, members: [Member] = []) {
+    package init(header: ResponseHeader = ResponseHeader(), member: Member? = nil, members: [Member] = []) {
         self.header = header
         self.member = member
         self.members = members
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
         try fields.message(2, "member", &self.member)
         try fields.message(3, "members", &self.members)
@@ -68,65 +68,65 @@ public struct MemberAddResponse: ListedMessage {
 }
 
 /// Removes a member.
-public struct MemberRemoveRequest: ListedMessage {
-    public var id: UInt64 = 0
+package struct MemberRemoveRequest: ListedMessage {
+    package var id: UInt64 = 0
 
-    public init() {}
+    package init() {}
 
-    public init(id: UInt64 = 0) {
+    package init(id: UInt64 = 0) {
         self.id = id
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.uint64(1, "ID", &self.id)
     }
 }
 
 /// Changes a member's peer URLs.
-public struct MemberUpdateRequest: ListedMessage {
-    public var id: UInt64 = 0
-    public var peerURLs: [String] = []
+package struct MemberUpdateRequest: ListedMessage {
+    package var id: UInt64 = 0
+    package var peerURLs: [String] = []
 
-    public init() {}
+    package init() {}
 
-    public init(id: UInt64 = 0, peerURLs: [String] = []) {
+    package init(id: UInt64 = 0, peerURLs: [String] = []) {
         self.id = id
         self.peerURLs = peerURLs
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.uint64(1, "ID", &self.id)
         try fields.string(2, "peerURLs", &self.peerURLs)
     }
 }
 
 /// Asks for every member.
-public struct MemberListRequest: ListedMessage {
+package struct MemberListRequest: ListedMessage {
     /// Whether the answer must be the cluster's, not what this member last heard.
-    public var linearizable: Bool = false
+    package var linearizable: Bool = false
 
-    public init() {}
+    package init() {}
 
-    public init(linearizable: Bool = false) {
+    package init(linearizable: Bool = false) {
         self.linearizable = linearizable
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.bool(1, "linearizable", &self.linearizable)
     }
 }
 
 /// Makes a learner a voter.
-public struct MemberPromoteRequest: ListedMessage {
-    public var id: UInt64 = 0
+package struct MemberPromoteRequest: ListedMessage {
+    package var id: UInt64 = 0
 
-    public init() {}
+    package init() {}
 
-    public init(id: UInt64 = 0) {
+    package init(id: UInt64 = 0) {
         self.id = id
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.uint64(1, "ID", &self.id)
     }
 }

@@ -1,5 +1,5 @@
 /// What a log entry means.
-public enum EntryContent: Sendable, Hashable {
+package enum EntryContent: Sendable, Hashable {
     /// The entry a new leader begins its term with.
     case nothing
     case request(InternalRaftRequest)
@@ -12,7 +12,7 @@ public enum EntryContent: Sendable, Hashable {
     /// older store, which may also stand within a request.
     ///
     /// - Throws: Where the data is neither. The offset is within the data, of the newer form.
-    public init(_ entry: RaftEntry) throws(WireError) {
+    package init(_ entry: RaftEntry) throws(WireError) {
         switch entry.kind {
         case .normal where entry.data.isEmpty: self = .nothing
         case .normal: try self.init(request: entry.data)
@@ -37,7 +37,7 @@ public enum EntryContent: Sendable, Hashable {
 extension EntryContent {
     /// One line for people, such as `put /a/b (256 bytes, lease 7)`. Keys are shown as text, and bytes that are not
     /// printable ASCII as `\xNN`. Values and passwords are not shown.
-    public var summary: String {
+    package var summary: String {
         switch self {
         case .nothing: "nothing (a leader begins its term)"
         case .request(let request): request.summary

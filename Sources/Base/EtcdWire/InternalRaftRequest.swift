@@ -1,18 +1,18 @@
 /// Who proposed a log entry, and under which id the proposer waits for it.
-public struct RequestHeader: WireMessage {
-    public var id: UInt64 = 0
-    public var username: String = ""
-    public var authRevision: UInt64 = 0
+package struct RequestHeader: WireMessage {
+    package var id: UInt64 = 0
+    package var username: String = ""
+    package var authRevision: UInt64 = 0
 
-    public init() {}
+    package init() {}
 
-    public init(id: UInt64 = 0, username: String = "", authRevision: UInt64 = 0) {
+    package init(id: UInt64 = 0, username: String = "", authRevision: UInt64 = 0) {
         self.id = id
         self.username = username
         self.authRevision = authRevision
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.id = try reader.uint64()
         case 2: self.username = try reader.string()
@@ -21,7 +21,7 @@ public struct RequestHeader: WireMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.uint64(1, self.id)
         writer.string(2, self.username)
         writer.uint64(3, self.authRevision)
@@ -29,16 +29,16 @@ public struct RequestHeader: WireMessage {
 }
 
 /// The data of a normal log entry: one request to be applied by every member alike.
-public struct InternalRaftRequest: WireMessage {
+package struct InternalRaftRequest: WireMessage {
     /// etcd's older place of the request's id; today it is in the header.
-    public var id: UInt64 = 0
-    public var operation: Operation?
-    public var header: RequestHeader?
+    package var id: UInt64 = 0
+    package var operation: Operation?
+    package var header: RequestHeader?
     /// Fields this version does not know, as they came. They are written again after the known ones.
-    public var unknown: [UInt8] = []
+    package var unknown: [UInt8] = []
 
     /// What is to be done: every request that etcd 3.4, 3.5 and 3.6 write. Where bytes hold several, the last counts.
-    public enum Operation: Sendable, Hashable {
+    package enum Operation: Sendable, Hashable {
         /// A request of the older store, wrapped; releases up to 3.5 also write it bare, see ``EntryContent``.
         indirect case v2(V2Request)
         case range(RangeRequest)
@@ -73,16 +73,16 @@ public struct InternalRaftRequest: WireMessage {
         case downgradeVersionTest(DowngradeVersionTestRequest)
     }
 
-    public init() {}
+    package init() {}
 
-    public init(id: UInt64 = 0, operation: Operation? = nil, header: RequestHeader? = nil, unknown: [UInt8] = []) {
+    package init(id: UInt64 = 0, operation: Operation? = nil, header: RequestHeader? = nil, unknown: [UInt8] = []) {
         self.id = id
         self.operation = operation
         self.header = header
         self.unknown = unknown
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.id = try reader.uint64()
         case 2: self.operation = .v2(try reader.message())
@@ -121,7 +121,7 @@ public struct InternalRaftRequest: WireMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.uint64(1, self.id)
         self.encodeStoreOperation(into: &writer)
         writer.message(100, self.header)

@@ -1,27 +1,27 @@
 /// Asks for the keys of `[key, rangeEnd)`.
 ///
 /// An empty `rangeEnd` means the one key, `[0]` every key from `key` on.
-public struct RangeRequest: ListedMessage {
-    public var key: [UInt8] = []
-    public var rangeEnd: [UInt8] = []
+package struct RangeRequest: ListedMessage {
+    package var key: [UInt8] = []
+    package var rangeEnd: [UInt8] = []
     /// At most so many keys; 0 for all.
-    public var limit: Int64 = 0
+    package var limit: Int64 = 0
     /// The revision to read at; 0 or less for the current one.
-    public var revision: Int64 = 0
-    public var sortOrder: SortOrder = .none
-    public var sortTarget: SortTarget = .key
+    package var revision: Int64 = 0
+    package var sortOrder: SortOrder = .none
+    package var sortTarget: SortTarget = .key
     /// Whether a member may answer from what it has, without asking the others.
-    public var serializable: Bool = false
-    public var keysOnly: Bool = false
-    public var countOnly: Bool = false
-    public var minModRevision: Int64 = 0
-    public var maxModRevision: Int64 = 0
-    public var minCreateRevision: Int64 = 0
-    public var maxCreateRevision: Int64 = 0
+    package var serializable: Bool = false
+    package var keysOnly: Bool = false
+    package var countOnly: Bool = false
+    package var minModRevision: Int64 = 0
+    package var maxModRevision: Int64 = 0
+    package var minCreateRevision: Int64 = 0
+    package var maxCreateRevision: Int64 = 0
 
-    public init() {}
+    package init() {}
 
-    public init(
+    package init(
         key: [UInt8] = [], rangeEnd: [UInt8] = [], limit: Int64 = 0, revision: Int64 = 0, sortOrder: SortOrder = .none,
         sortTarget: SortTarget = .key, serializable: Bool = false, keysOnly: Bool = false, countOnly: Bool = false,
         minModRevision: Int64 = 0, maxModRevision: Int64 = 0, minCreateRevision: Int64 = 0, maxCreateRevision: Int64 = 0
@@ -41,7 +41,7 @@ public struct RangeRequest: ListedMessage {
         self.maxCreateRevision = maxCreateRevision
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.bytes(1, "key", &self.key)
         try fields.bytes(2, "range_end", &self.rangeEnd)
         try fields.int64(3, "limit", &self.limit)
@@ -57,7 +57,7 @@ public struct RangeRequest: ListedMessage {
         try fields.int64(13, "max_create_revision", &self.maxCreateRevision)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.key = try reader.bytes()
         case 2: self.rangeEnd = try reader.bytes()
@@ -76,7 +76,7 @@ public struct RangeRequest: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.bytes(1, self.key)
         writer.bytes(2, self.rangeEnd)
         writer.int64(3, self.limit)
@@ -93,50 +93,50 @@ public struct RangeRequest: ListedMessage {
     }
 
     /// Ascending or descending; `none` is the order of keys.
-    public enum SortOrder: Int32, NamedValue {
+    package enum SortOrder: Int32, NamedValue {
         case none = 0
         case ascend, descend
 
-        public static var fullName: String { "etcdserverpb.RangeRequest.SortOrder" }
-        public static var names: [String] { ["NONE", "ASCEND", "DESCEND"] }
+        package static var fullName: String { "etcdserverpb.RangeRequest.SortOrder" }
+        package static var names: [String] { ["NONE", "ASCEND", "DESCEND"] }
     }
 
     /// What to sort by.
-    public enum SortTarget: Int32, NamedValue {
+    package enum SortTarget: Int32, NamedValue {
         case key = 0
         case version, create, mod, value
 
-        public static var fullName: String { "etcdserverpb.RangeRequest.SortTarget" }
-        public static var names: [String] { ["KEY", "VERSION", "CREATE", "MOD", "VALUE"] }
+        package static var fullName: String { "etcdserverpb.RangeRequest.SortTarget" }
+        package static var names: [String] { ["KEY", "VERSION", "CREATE", "MOD", "VALUE"] }
     }
 }
 
 /// The keys of a range.
-public struct RangeResponse: ListedMessage {
-    public var header = ResponseHeader()
-    public var kvs: [KeyValue] = []
+package struct RangeResponse: ListedMessage {
+    package var header = ResponseHeader()
+    package var kvs: [KeyValue] = []
     /// Whether the limit left keys out.
-    public var more: Bool = false
+    package var more: Bool = false
     /// Keys in the range, whatever the limit and filters.
-    public var count: Int64 = 0
+    package var count: Int64 = 0
 
-    public init() {}
+    package init() {}
 
-    public init(header: ResponseHeader = ResponseHeader(), kvs: [KeyValue] = [], more: Bool = false, count: Int64 = 0) {
+    package init(header: ResponseHeader = ResponseHeader(), kvs: [KeyValue] = [], more: Bool = false, count: Int64 = 0) {
         self.header = header
         self.kvs = kvs
         self.more = more
         self.count = count
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
         try fields.message(2, "kvs", &self.kvs)
         try fields.bool(3, "more", &self.more)
         try fields.int64(4, "count", &self.count)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: try reader.merge(into: &self.header)
         case 2: self.kvs.append(try reader.message())
@@ -146,7 +146,7 @@ public struct RangeResponse: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.header(self.header)
         writer.message(2, self.kvs)
         writer.bool(3, self.more)
@@ -155,21 +155,21 @@ public struct RangeResponse: ListedMessage {
 }
 
 /// Sets a key.
-public struct PutRequest: ListedMessage {
-    public var key: [UInt8] = []
-    public var value: [UInt8] = []
+package struct PutRequest: ListedMessage {
+    package var key: [UInt8] = []
+    package var value: [UInt8] = []
     /// The lease to hang the key on; 0 for none.
-    public var lease: Int64 = 0
+    package var lease: Int64 = 0
     /// Whether to return the key as it was.
-    public var prevKv: Bool = false
+    package var prevKv: Bool = false
     /// Keep the value the key has.
-    public var ignoreValue: Bool = false
+    package var ignoreValue: Bool = false
     /// Keep the lease the key has.
-    public var ignoreLease: Bool = false
+    package var ignoreLease: Bool = false
 
-    public init() {}
+    package init() {}
 
-    public init(
+    package init(
         key: [UInt8] = [], value: [UInt8] = [], lease: Int64 = 0, prevKv: Bool = false, ignoreValue: Bool = false,
         ignoreLease: Bool = false
     ) {
@@ -181,7 +181,7 @@ public struct PutRequest: ListedMessage {
         self.ignoreLease = ignoreLease
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.bytes(1, "key", &self.key)
         try fields.bytes(2, "value", &self.value)
         try fields.int64(3, "lease", &self.lease)
@@ -190,7 +190,7 @@ public struct PutRequest: ListedMessage {
         try fields.bool(6, "ignore_lease", &self.ignoreLease)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.key = try reader.bytes()
         case 2: self.value = try reader.bytes()
@@ -202,7 +202,7 @@ public struct PutRequest: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.bytes(1, self.key)
         writer.bytes(2, self.value)
         writer.int64(3, self.lease)
@@ -213,23 +213,23 @@ public struct PutRequest: ListedMessage {
 }
 
 /// Answers a put.
-public struct PutResponse: ListedMessage {
-    public var header = ResponseHeader()
-    public var prevKv: KeyValue? = nil
+package struct PutResponse: ListedMessage {
+    package var header = ResponseHeader()
+    package var prevKv: KeyValue? = nil
 
-    public init() {}
+    package init() {}
 
-    public init(header: ResponseHeader = ResponseHeader(), prevKv: KeyValue? = nil) {
+    package init(header: ResponseHeader = ResponseHeader(), prevKv: KeyValue? = nil) {
         self.header = header
         self.prevKv = prevKv
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
         try fields.message(2, "prev_kv", &self.prevKv)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: try reader.merge(into: &self.header)
         case 2: self.prevKv = try reader.message()
@@ -237,34 +237,34 @@ public struct PutResponse: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.header(self.header)
         writer.message(2, self.prevKv)
     }
 }
 
 /// Deletes the keys of `[key, rangeEnd)`; see ``RangeRequest`` for the bounds.
-public struct DeleteRangeRequest: ListedMessage {
-    public var key: [UInt8] = []
-    public var rangeEnd: [UInt8] = []
+package struct DeleteRangeRequest: ListedMessage {
+    package var key: [UInt8] = []
+    package var rangeEnd: [UInt8] = []
     /// Whether to return the keys as they were.
-    public var prevKv: Bool = false
+    package var prevKv: Bool = false
 
-    public init() {}
+    package init() {}
 
-    public init(key: [UInt8] = [], rangeEnd: [UInt8] = [], prevKv: Bool = false) {
+    package init(key: [UInt8] = [], rangeEnd: [UInt8] = [], prevKv: Bool = false) {
         self.key = key
         self.rangeEnd = rangeEnd
         self.prevKv = prevKv
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.bytes(1, "key", &self.key)
         try fields.bytes(2, "range_end", &self.rangeEnd)
         try fields.bool(3, "prev_kv", &self.prevKv)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.key = try reader.bytes()
         case 2: self.rangeEnd = try reader.bytes()
@@ -273,7 +273,7 @@ public struct DeleteRangeRequest: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.bytes(1, self.key)
         writer.bytes(2, self.rangeEnd)
         writer.bool(3, self.prevKv)
@@ -281,26 +281,26 @@ public struct DeleteRangeRequest: ListedMessage {
 }
 
 /// Answers a deletion.
-public struct DeleteRangeResponse: ListedMessage {
-    public var header = ResponseHeader()
-    public var deleted: Int64 = 0
-    public var prevKvs: [KeyValue] = []
+package struct DeleteRangeResponse: ListedMessage {
+    package var header = ResponseHeader()
+    package var deleted: Int64 = 0
+    package var prevKvs: [KeyValue] = []
 
-    public init() {}
+    package init() {}
 
-    public init(header: ResponseHeader = ResponseHeader(), deleted: Int64 = 0, prevKvs: [KeyValue] = []) {
+    package init(header: ResponseHeader = ResponseHeader(), deleted: Int64 = 0, prevKvs: [KeyValue] = []) {
         self.header = header
         self.deleted = deleted
         self.prevKvs = prevKvs
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
         try fields.int64(2, "deleted", &self.deleted)
         try fields.message(3, "prev_kvs", &self.prevKvs)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: try reader.merge(into: &self.header)
         case 2: self.deleted = try reader.int64()
@@ -309,7 +309,7 @@ public struct DeleteRangeResponse: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.header(self.header)
         writer.int64(2, self.deleted)
         writer.message(3, self.prevKvs)
@@ -317,19 +317,19 @@ public struct DeleteRangeResponse: ListedMessage {
 }
 
 /// Forgets what was overwritten or deleted at or before a revision.
-public struct CompactionRequest: ListedMessage {
-    public var revision: Int64 = 0
+package struct CompactionRequest: ListedMessage {
+    package var revision: Int64 = 0
     /// Whether to wait until the space is given back.
-    public var physical: Bool = false
+    package var physical: Bool = false
 
-    public init() {}
+    package init() {}
 
-    public init(revision: Int64 = 0, physical: Bool = false) {
+    package init(revision: Int64 = 0, physical: Bool = false) {
         self.revision = revision
         self.physical = physical
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.int64(1, "revision", &self.revision)
         try fields.bool(2, "physical", &self.physical)
     }

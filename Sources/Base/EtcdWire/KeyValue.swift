@@ -1,28 +1,28 @@
 /// Comes with every response.
-public struct ResponseHeader: ListedMessage {
-    public var clusterID: UInt64 = 0
-    public var memberID: UInt64 = 0
+package struct ResponseHeader: ListedMessage {
+    package var clusterID: UInt64 = 0
+    package var memberID: UInt64 = 0
     /// The store's revision when the response was made.
-    public var revision: Int64 = 0
-    public var raftTerm: UInt64 = 0
+    package var revision: Int64 = 0
+    package var raftTerm: UInt64 = 0
 
-    public init() {}
+    package init() {}
 
-    public init(clusterID: UInt64 = 0, memberID: UInt64 = 0, revision: Int64 = 0, raftTerm: UInt64 = 0) {
+    package init(clusterID: UInt64 = 0, memberID: UInt64 = 0, revision: Int64 = 0, raftTerm: UInt64 = 0) {
         self.clusterID = clusterID
         self.memberID = memberID
         self.revision = revision
         self.raftTerm = raftTerm
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.uint64(1, "cluster_id", &self.clusterID)
         try fields.uint64(2, "member_id", &self.memberID)
         try fields.int64(3, "revision", &self.revision)
         try fields.uint64(4, "raft_term", &self.raftTerm)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.clusterID = try reader.uint64()
         case 2: self.memberID = try reader.uint64()
@@ -32,7 +32,7 @@ public struct ResponseHeader: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.uint64(1, self.clusterID)
         writer.uint64(2, self.memberID)
         writer.int64(3, self.revision)
@@ -41,21 +41,21 @@ public struct ResponseHeader: ListedMessage {
 }
 
 /// A key and its value (`mvccpb.KeyValue`).
-public struct KeyValue: ListedMessage {
-    public var key: [UInt8] = []
+package struct KeyValue: ListedMessage {
+    package var key: [UInt8] = []
     /// Revision of the put that created the key.
-    public var createRevision: Int64 = 0
+    package var createRevision: Int64 = 0
     /// Revision of the last change.
-    public var modRevision: Int64 = 0
+    package var modRevision: Int64 = 0
     /// Puts since the key was created, that one included; 0 for a deletion.
-    public var version: Int64 = 0
-    public var value: [UInt8] = []
+    package var version: Int64 = 0
+    package var value: [UInt8] = []
     /// The lease the key hangs on, or 0.
-    public var lease: Int64 = 0
+    package var lease: Int64 = 0
 
-    public init() {}
+    package init() {}
 
-    public init(
+    package init(
         key: [UInt8] = [], createRevision: Int64 = 0, modRevision: Int64 = 0, version: Int64 = 0, value: [UInt8] = [],
         lease: Int64 = 0
     ) {
@@ -67,7 +67,7 @@ public struct KeyValue: ListedMessage {
         self.lease = lease
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.bytes(1, "key", &self.key)
         try fields.int64(2, "create_revision", &self.createRevision)
         try fields.int64(3, "mod_revision", &self.modRevision)
@@ -76,7 +76,7 @@ public struct KeyValue: ListedMessage {
         try fields.int64(6, "lease", &self.lease)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.key = try reader.bytes()
         case 2: self.createRevision = try reader.int64()
@@ -88,7 +88,7 @@ public struct KeyValue: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.bytes(1, self.key)
         writer.int64(2, self.createRevision)
         writer.int64(3, self.modRevision)
@@ -99,28 +99,28 @@ public struct KeyValue: ListedMessage {
 }
 
 /// One change of one key (`mvccpb.Event`).
-public struct WatchEvent: ListedMessage {
-    public var type: EventType = .put
+package struct WatchEvent: ListedMessage {
+    package var type: EventType = .put
     /// The key as the change left it; of a deletion only `key` and `modRevision`.
-    public var kv = KeyValue()
+    package var kv = KeyValue()
     /// The key before the change, when asked for and not compacted.
-    public var prevKv: KeyValue? = nil
+    package var prevKv: KeyValue? = nil
 
-    public init() {}
+    package init() {}
 
-    public init(type: EventType = .put, kv: KeyValue = KeyValue(), prevKv: KeyValue? = nil) {
+    package init(type: EventType = .put, kv: KeyValue = KeyValue(), prevKv: KeyValue? = nil) {
         self.type = type
         self.kv = kv
         self.prevKv = prevKv
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.enumeration(1, "type", &self.type)
         try fields.message(2, "kv", &self.kv)
         try fields.message(3, "prev_kv", &self.prevKv)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.type = try reader.enumeration()
         case 2: try reader.merge(into: &self.kv)
@@ -129,19 +129,19 @@ public struct WatchEvent: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.enumeration(1, self.type)
         writer.message(2, self.kv)
         writer.message(3, self.prevKv)
     }
 
     /// Put or deleted.
-    public enum EventType: Int32, NamedValue {
+    package enum EventType: Int32, NamedValue {
         case put = 0
         case delete
 
-        public static var fullName: String { "mvccpb.Event.EventType" }
-        public static var names: [String] { ["PUT", "DELETE"] }
+        package static var fullName: String { "mvccpb.Event.EventType" }
+        package static var names: [String] { ["PUT", "DELETE"] }
     }
 }
 

@@ -11,7 +11,7 @@
 /// To write a message in another form, make a ``MessageFields`` that looks at each value, and visit a copy of the message. To
 /// read one, make a `MessageFields` that sets those values that it has, and visit `Message()`. The alternatives of a oneof are
 /// listed as optional fields: at most one has a value, and the last one set counts.
-public protocol ListedMessage: WireMessage {
+package protocol ListedMessage: WireMessage {
     mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure)
 }
 
@@ -19,7 +19,7 @@ public protocol ListedMessage: WireMessage {
 ///
 /// A plain value is left out of what is written when it is the default (0, false, empty). An optional value is left out when it
 /// is nil, and then only. A plain message is always written.
-public protocol MessageFields {
+package protocol MessageFields {
     /// `Never` for those that cannot fail.
     associatedtype Failure: Error
 
@@ -45,7 +45,7 @@ public protocol MessageFields {
 }
 
 extension MessageFields {
-    public mutating func header(_ value: inout ResponseHeader) throws(Failure) {
+    package mutating func header(_ value: inout ResponseHeader) throws(Failure) {
         var present = value == ResponseHeader() ? nil : value
         try self.message(1, "header", &present)
         value = present ?? ResponseHeader()
@@ -53,7 +53,7 @@ extension MessageFields {
 }
 
 /// A value of an enum that has a name in etcd's `.proto` files.
-public protocol NamedValue: RawRepresentable, Sendable, Hashable, CaseIterable where RawValue == Int32 {
+package protocol NamedValue: RawRepresentable, Sendable, Hashable, CaseIterable where RawValue == Int32 {
     /// The enum's own: `etcdserverpb.RangeRequest.SortOrder`.
     static var fullName: String { get }
     /// By number, from 0 on.
@@ -61,147 +61,147 @@ public protocol NamedValue: RawRepresentable, Sendable, Hashable, CaseIterable w
 }
 
 extension NamedValue {
-    public var name: String { Self.names[Int(self.rawValue)] }
+    package var name: String { Self.names[Int(self.rawValue)] }
 
-    public init?(name: String) {
+    package init?(name: String) {
         guard let value = Self.allCases.first(where: { $0.name == name }) else { return nil }
         self = value
     }
 }
 
 extension ListedMessage {
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         try self.visit(&reader)
         try reader.skipUnlessTaken()
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         var message = self
         message.visit(&writer)
     }
 }
 
 extension ProtoWriter: MessageFields {
-    public mutating func bytes(_ number: Int, _: StaticString, _ value: inout [UInt8]) { self.bytes(number, value) }
+    package mutating func bytes(_ number: Int, _: StaticString, _ value: inout [UInt8]) { self.bytes(number, value) }
 
-    public mutating func bytes(_ number: Int, _: StaticString, _ value: inout [UInt8]?) {
+    package mutating func bytes(_ number: Int, _: StaticString, _ value: inout [UInt8]?) {
         if let value { self.bytes(number, value, always: true) }
     }
 
-    public mutating func bytes(_ number: Int, _: StaticString, _ values: inout [[UInt8]]) { self.bytes(number, values) }
+    package mutating func bytes(_ number: Int, _: StaticString, _ values: inout [[UInt8]]) { self.bytes(number, values) }
 
-    public mutating func string(_ number: Int, _: StaticString, _ value: inout String) { self.string(number, value) }
+    package mutating func string(_ number: Int, _: StaticString, _ value: inout String) { self.string(number, value) }
 
-    public mutating func string(_ number: Int, _: StaticString, _ values: inout [String]) { self.string(number, values) }
+    package mutating func string(_ number: Int, _: StaticString, _ values: inout [String]) { self.string(number, values) }
 
-    public mutating func int64(_ number: Int, _: StaticString, _ value: inout Int64) { self.int64(number, value) }
+    package mutating func int64(_ number: Int, _: StaticString, _ value: inout Int64) { self.int64(number, value) }
 
-    public mutating func int64(_ number: Int, _: StaticString, _ value: inout Int64?) {
+    package mutating func int64(_ number: Int, _: StaticString, _ value: inout Int64?) {
         if let value { self.int64(number, value, always: true) }
     }
 
-    public mutating func uint64(_ number: Int, _: StaticString, _ value: inout UInt64) { self.uint64(number, value) }
+    package mutating func uint64(_ number: Int, _: StaticString, _ value: inout UInt64) { self.uint64(number, value) }
 
-    public mutating func uint32(_ number: Int, _: StaticString, _ value: inout UInt32) { self.uint32(number, value) }
+    package mutating func uint32(_ number: Int, _: StaticString, _ value: inout UInt32) { self.uint32(number, value) }
 
-    public mutating func bool(_ number: Int, _: StaticString, _ value: inout Bool) { self.bool(number, value) }
+    package mutating func bool(_ number: Int, _: StaticString, _ value: inout Bool) { self.bool(number, value) }
 
-    public mutating func enumeration<Value: NamedValue>(_ number: Int, _: StaticString, _ value: inout Value) {
+    package mutating func enumeration<Value: NamedValue>(_ number: Int, _: StaticString, _ value: inout Value) {
         self.enumeration(number, value)
     }
 
-    public mutating func enumeration<Value: NamedValue>(_ number: Int, _: StaticString, _ values: inout [Value]) {
+    package mutating func enumeration<Value: NamedValue>(_ number: Int, _: StaticString, _ values: inout [Value]) {
         self.enumerations(number, values)
     }
 
-    public mutating func message<Message: ListedMessage>(_ number: Int, _: StaticString, _ value: inout Message) {
+    package mutating func message<Message: ListedMessage>(_ number: Int, _: StaticString, _ value: inout Message) {
         self.message(number, value)
     }
 
-    public mutating func message<Message: ListedMessage>(_ number: Int, _: StaticString, _ value: inout Message?) {
+    package mutating func message<Message: ListedMessage>(_ number: Int, _: StaticString, _ value: inout Message?) {
         self.message(number, value)
     }
 
-    public mutating func message<Message: ListedMessage>(_ number: Int, _: StaticString, _ values: inout [Message]) {
+    package mutating func message<Message: ListedMessage>(_ number: Int, _: StaticString, _ values: inout [Message]) {
         self.message(number, values)
     }
 
-    public mutating func header(_ value: inout ResponseHeader) { self.header(value) }
+    package mutating func header(_ value: inout ResponseHeader) { self.header(value) }
 }
 
 /// Takes the value of the field that the reader stands at, and passes over the others.
 extension ProtoReader: MessageFields {
-    public mutating func bytes(_ number: Int, _: StaticString, _ value: inout [UInt8]) throws(WireError) {
+    package mutating func bytes(_ number: Int, _: StaticString, _ value: inout [UInt8]) throws(WireError) {
         if self.take(number) { value = try self.bytes() }
     }
 
-    public mutating func bytes(_ number: Int, _: StaticString, _ value: inout [UInt8]?) throws(WireError) {
+    package mutating func bytes(_ number: Int, _: StaticString, _ value: inout [UInt8]?) throws(WireError) {
         if self.take(number) { value = try self.bytes() }
     }
 
-    public mutating func bytes(_ number: Int, _: StaticString, _ values: inout [[UInt8]]) throws(WireError) {
+    package mutating func bytes(_ number: Int, _: StaticString, _ values: inout [[UInt8]]) throws(WireError) {
         if self.take(number) { values.append(try self.bytes()) }
     }
 
-    public mutating func string(_ number: Int, _: StaticString, _ value: inout String) throws(WireError) {
+    package mutating func string(_ number: Int, _: StaticString, _ value: inout String) throws(WireError) {
         if self.take(number) { value = try self.string() }
     }
 
-    public mutating func string(_ number: Int, _: StaticString, _ values: inout [String]) throws(WireError) {
+    package mutating func string(_ number: Int, _: StaticString, _ values: inout [String]) throws(WireError) {
         if self.take(number) { values.append(try self.string()) }
     }
 
-    public mutating func int64(_ number: Int, _: StaticString, _ value: inout Int64) throws(WireError) {
+    package mutating func int64(_ number: Int, _: StaticString, _ value: inout Int64) throws(WireError) {
         if self.take(number) { value = try self.int64() }
     }
 
-    public mutating func int64(_ number: Int, _: StaticString, _ value: inout Int64?) throws(WireError) {
+    package mutating func int64(_ number: Int, _: StaticString, _ value: inout Int64?) throws(WireError) {
         if self.take(number) { value = try self.int64() }
     }
 
-    public mutating func uint64(_ number: Int, _: StaticString, _ value: inout UInt64) throws(WireError) {
+    package mutating func uint64(_ number: Int, _: StaticString, _ value: inout UInt64) throws(WireError) {
         if self.take(number) { value = try self.uint64() }
     }
 
-    public mutating func uint32(_ number: Int, _: StaticString, _ value: inout UInt32) throws(WireError) {
+    package mutating func uint32(_ number: Int, _: StaticString, _ value: inout UInt32) throws(WireError) {
         if self.take(number) { value = try self.uint32() }
     }
 
-    public mutating func bool(_ number: Int, _: StaticString, _ value: inout Bool) throws(WireError) {
+    package mutating func bool(_ number: Int, _: StaticString, _ value: inout Bool) throws(WireError) {
         if self.take(number) { value = try self.bool() }
     }
 
-    public mutating func enumeration<Value: NamedValue>(
+    package mutating func enumeration<Value: NamedValue>(
         _ number: Int, _: StaticString, _ value: inout Value
     ) throws(WireError) {
         if self.take(number) { value = try self.enumeration() }
     }
 
-    public mutating func enumeration<Value: NamedValue>(
+    package mutating func enumeration<Value: NamedValue>(
         _ number: Int, _: StaticString, _ values: inout [Value]
     ) throws(WireError) {
         if self.take(number) { try self.enumerations(into: &values) }
     }
 
-    public mutating func message<Message: ListedMessage>(
+    package mutating func message<Message: ListedMessage>(
         _ number: Int, _: StaticString, _ value: inout Message
     ) throws(WireError) {
         if self.take(number) { try self.merge(into: &value) }
     }
 
-    public mutating func message<Message: ListedMessage>(
+    package mutating func message<Message: ListedMessage>(
         _ number: Int, _: StaticString, _ value: inout Message?
     ) throws(WireError) {
         if self.take(number) { value = try self.message() }
     }
 
-    public mutating func message<Message: ListedMessage>(
+    package mutating func message<Message: ListedMessage>(
         _ number: Int, _: StaticString, _ values: inout [Message]
     ) throws(WireError) {
         if self.take(number) { values.append(try self.message()) }
     }
 
-    public mutating func header(_ value: inout ResponseHeader) throws(WireError) {
+    package mutating func header(_ value: inout ResponseHeader) throws(WireError) {
         if self.take(1) { try self.merge(into: &value) }
     }
 }

@@ -1,101 +1,101 @@
 /// What can be wrong with a member.
-public enum AlarmType: Int32, NamedValue {
+package enum AlarmType: Int32, NamedValue {
     case none = 0
     case noSpace, corrupt
 
-    public static var fullName: String { "etcdserverpb.AlarmType" }
-    public static var names: [String] { ["NONE", "NOSPACE", "CORRUPT"] }
+    package static var fullName: String { "etcdserverpb.AlarmType" }
+    package static var names: [String] { ["NONE", "NOSPACE", "CORRUPT"] }
 }
 
 /// Lists, raises or disarms alarms.
-public struct AlarmRequest: ListedMessage {
-    public var action: AlarmAction = .get
+package struct AlarmRequest: ListedMessage {
+    package var action: AlarmAction = .get
     /// 0 for every member.
-    public var memberID: UInt64 = 0
-    public var alarm: AlarmType = .none
+    package var memberID: UInt64 = 0
+    package var alarm: AlarmType = .none
 
-    public init() {}
+    package init() {}
 
-    public init(action: AlarmAction = .get, memberID: UInt64 = 0, alarm: AlarmType = .none) {
+    package init(action: AlarmAction = .get, memberID: UInt64 = 0, alarm: AlarmType = .none) {
         self.action = action
         self.memberID = memberID
         self.alarm = alarm
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.enumeration(1, "action", &self.action)
         try fields.uint64(2, "memberID", &self.memberID)
         try fields.enumeration(3, "alarm", &self.alarm)
     }
 
     /// What to do.
-    public enum AlarmAction: Int32, NamedValue {
+    package enum AlarmAction: Int32, NamedValue {
         case get = 0
         case activate, deactivate
 
-        public static var fullName: String { "etcdserverpb.AlarmRequest.AlarmAction" }
-        public static var names: [String] { ["GET", "ACTIVATE", "DEACTIVATE"] }
+        package static var fullName: String { "etcdserverpb.AlarmRequest.AlarmAction" }
+        package static var names: [String] { ["GET", "ACTIVATE", "DEACTIVATE"] }
     }
 }
 
 /// An alarm of a member.
-public struct AlarmMember: ListedMessage {
-    public var memberID: UInt64 = 0
-    public var alarm: AlarmType = .none
+package struct AlarmMember: ListedMessage {
+    package var memberID: UInt64 = 0
+    package var alarm: AlarmType = .none
 
-    public init() {}
+    package init() {}
 
-    public init(memberID: UInt64 = 0, alarm: AlarmType = .none) {
+    package init(memberID: UInt64 = 0, alarm: AlarmType = .none) {
         self.memberID = memberID
         self.alarm = alarm
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.uint64(1, "memberID", &self.memberID)
         try fields.enumeration(2, "alarm", &self.alarm)
     }
 }
 
 /// The alarms asked for.
-public struct AlarmResponse: ListedMessage {
-    public var header = ResponseHeader()
-    public var alarms: [AlarmMember] = []
+package struct AlarmResponse: ListedMessage {
+    package var header = ResponseHeader()
+    package var alarms: [AlarmMember] = []
 
-    public init() {}
+    package init() {}
 
-    public init(header: ResponseHeader = ResponseHeader(), alarms: [AlarmMember] = []) {
+    package init(header: ResponseHeader = ResponseHeader(), alarms: [AlarmMember] = []) {
         self.header = header
         self.alarms = alarms
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
         try fields.message(2, "alarms", &self.alarms)
     }
 }
 
 /// How a member is.
-public struct StatusResponse: ListedMessage {
-    public var header = ResponseHeader()
-    public var version: String = ""
+package struct StatusResponse: ListedMessage {
+    package var header = ResponseHeader()
+    package var version: String = ""
     /// Bytes of the database file.
-    public var dbSize: Int64 = 0
+    package var dbSize: Int64 = 0
     /// 0 when there is none.
-    public var leader: UInt64 = 0
-    public var raftIndex: UInt64 = 0
-    public var raftTerm: UInt64 = 0
-    public var raftAppliedIndex: UInt64 = 0
-    public var errors: [String] = []
+    package var leader: UInt64 = 0
+    package var raftIndex: UInt64 = 0
+    package var raftTerm: UInt64 = 0
+    package var raftAppliedIndex: UInt64 = 0
+    package var errors: [String] = []
     /// Bytes of the database file that hold data.
-    public var dbSizeInUse: Int64 = 0
-    public var isLearner: Bool = false
-    public var storageVersion: String = ""
-    public var dbSizeQuota: Int64 = 0
-    public var downgradeInfo: DowngradeInfo? = nil
+    package var dbSizeInUse: Int64 = 0
+    package var isLearner: Bool = false
+    package var storageVersion: String = ""
+    package var dbSizeQuota: Int64 = 0
+    package var downgradeInfo: DowngradeInfo? = nil
 
-    public init() {}
+    package init() {}
 
-    public init(
+    package init(
         header: ResponseHeader = ResponseHeader(), version: String = "", dbSize: Int64 = 0, leader: UInt64 = 0,
         raftIndex: UInt64 = 0, raftTerm: UInt64 = 0, raftAppliedIndex: UInt64 = 0, errors: [String] = [],
         dbSizeInUse: Int64 = 0, isLearner: Bool = false, storageVersion: String = "", dbSizeQuota: Int64 = 0,
@@ -116,7 +116,7 @@ public struct StatusResponse: ListedMessage {
         self.downgradeInfo = downgradeInfo
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
         try fields.string(2, "version", &self.version)
         try fields.int64(3, "dbSize", &self.dbSize)
@@ -134,63 +134,63 @@ public struct StatusResponse: ListedMessage {
 }
 
 /// The downgrade under way.
-public struct DowngradeInfo: ListedMessage {
-    public var enabled: Bool = false
-    public var targetVersion: String = ""
+package struct DowngradeInfo: ListedMessage {
+    package var enabled: Bool = false
+    package var targetVersion: String = ""
 
-    public init() {}
+    package init() {}
 
-    public init(enabled: Bool = false, targetVersion: String = "") {
+    package init(enabled: Bool = false, targetVersion: String = "") {
         self.enabled = enabled
         self.targetVersion = targetVersion
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.bool(1, "enabled", &self.enabled)
         try fields.string(2, "targetVersion", &self.targetVersion)
     }
 }
 
 /// Checks, starts or ends a downgrade.
-public struct DowngradeRequest: ListedMessage {
-    public var action: DowngradeAction = .validate
-    public var version: String = ""
+package struct DowngradeRequest: ListedMessage {
+    package var action: DowngradeAction = .validate
+    package var version: String = ""
 
-    public init() {}
+    package init() {}
 
-    public init(action: DowngradeAction = .validate, version: String = "") {
+    package init(action: DowngradeAction = .validate, version: String = "") {
         self.action = action
         self.version = version
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.enumeration(1, "action", &self.action)
         try fields.string(2, "version", &self.version)
     }
 
     /// What to do.
-    public enum DowngradeAction: Int32, NamedValue {
+    package enum DowngradeAction: Int32, NamedValue {
         case validate = 0
         case enable, cancel
 
-        public static var fullName: String { "etcdserverpb.DowngradeRequest.DowngradeAction" }
-        public static var names: [String] { ["VALIDATE", "ENABLE", "CANCEL"] }
+        package static var fullName: String { "etcdserverpb.DowngradeRequest.DowngradeAction" }
+        package static var names: [String] { ["VALIDATE", "ENABLE", "CANCEL"] }
     }
 }
 
 /// Answers a downgrade.
-public struct DowngradeResponse: ListedMessage {
-    public var header = ResponseHeader()
-    public var version: String = ""
+package struct DowngradeResponse: ListedMessage {
+    package var header = ResponseHeader()
+    package var version: String = ""
 
-    public init() {}
+    package init() {}
 
-    public init(header: ResponseHeader = ResponseHeader(), version: String = "") {
+    package init(header: ResponseHeader = ResponseHeader(), version: String = "") {
         self.header = header
         self.version = version
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
         try fields.string(2, "version", &self.version)
     }

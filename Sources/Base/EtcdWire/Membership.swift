@@ -1,56 +1,56 @@
 // membershippb, and the requests by which etcd 3.6 and later keep cluster-wide facts.
 
 /// Where other members reach a member, and whether it votes.
-public struct RaftAttributes: ListedMessage {
-    public var peerURLs: [String] = []
-    public var isLearner: Bool = false
+package struct RaftAttributes: ListedMessage {
+    package var peerURLs: [String] = []
+    package var isLearner: Bool = false
 
-    public init() {}
+    package init() {}
 
-    public init(peerURLs: [String] = [], isLearner: Bool = false) {
+    package init(peerURLs: [String] = [], isLearner: Bool = false) {
         self.peerURLs = peerURLs
         self.isLearner = isLearner
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "peer_urls", &self.peerURLs)
         try fields.bool(2, "is_learner", &self.isLearner)
     }
 }
 
 /// What a member says of itself once it runs (`membershippb.Attributes`).
-public struct MemberAttributes: ListedMessage {
-    public var name: String = ""
-    public var clientURLs: [String] = []
+package struct MemberAttributes: ListedMessage {
+    package var name: String = ""
+    package var clientURLs: [String] = []
 
-    public init() {}
+    package init() {}
 
-    public init(name: String = "", clientURLs: [String] = []) {
+    package init(name: String = "", clientURLs: [String] = []) {
         self.name = name
         self.clientURLs = clientURLs
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "name", &self.name)
         try fields.string(2, "client_urls", &self.clientURLs)
     }
 }
 
 /// A member of a cluster (`membershippb.Member`). Not the API's ``Member``.
-public struct MembershipMember: ListedMessage {
-    public var id: UInt64 = 0
-    public var raftAttributes: RaftAttributes?
-    public var memberAttributes: MemberAttributes?
+package struct MembershipMember: ListedMessage {
+    package var id: UInt64 = 0
+    package var raftAttributes: RaftAttributes?
+    package var memberAttributes: MemberAttributes?
 
-    public init() {}
+    package init() {}
 
-    public init(id: UInt64 = 0, raftAttributes: RaftAttributes? = nil, memberAttributes: MemberAttributes? = nil) {
+    package init(id: UInt64 = 0, raftAttributes: RaftAttributes? = nil, memberAttributes: MemberAttributes? = nil) {
         self.id = id
         self.raftAttributes = raftAttributes
         self.memberAttributes = memberAttributes
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.uint64(1, "ID", &self.id)
         try fields.message(2, "raft_attributes", &self.raftAttributes)
         try fields.message(3, "member_attributes", &self.memberAttributes)
@@ -58,83 +58,83 @@ public struct MembershipMember: ListedMessage {
 }
 
 /// Sets the version that all members have at least, such as `3.6.0`.
-public struct ClusterVersionSetRequest: ListedMessage {
-    public var ver: String = ""
+package struct ClusterVersionSetRequest: ListedMessage {
+    package var ver: String = ""
 
-    public init() {}
+    package init() {}
 
-    public init(ver: String = "") { self.ver = ver }
+    package init(ver: String = "") { self.ver = ver }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "ver", &self.ver)
     }
 }
 
 /// Publishes a member's name and client URLs.
-public struct ClusterMemberAttrSetRequest: ListedMessage {
-    public var memberID: UInt64 = 0
-    public var memberAttributes: MemberAttributes?
+package struct ClusterMemberAttrSetRequest: ListedMessage {
+    package var memberID: UInt64 = 0
+    package var memberAttributes: MemberAttributes?
 
-    public init() {}
+    package init() {}
 
-    public init(memberID: UInt64 = 0, memberAttributes: MemberAttributes? = nil) {
+    package init(memberID: UInt64 = 0, memberAttributes: MemberAttributes? = nil) {
         self.memberID = memberID
         self.memberAttributes = memberAttributes
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.uint64(1, "member_ID", &self.memberID)
         try fields.message(2, "member_attributes", &self.memberAttributes)
     }
 }
 
 /// Allows a downgrade to a version, or ends it.
-public struct DowngradeInfoSetRequest: ListedMessage {
-    public var enabled: Bool = false
-    public var ver: String = ""
+package struct DowngradeInfoSetRequest: ListedMessage {
+    package var enabled: Bool = false
+    package var ver: String = ""
 
-    public init() {}
+    package init() {}
 
-    public init(enabled: Bool = false, ver: String = "") {
+    package init(enabled: Bool = false, ver: String = "") {
         self.enabled = enabled
         self.ver = ver
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.bool(1, "enabled", &self.enabled)
         try fields.string(2, "ver", &self.ver)
     }
 }
 
 /// Says that an entry needs a version; changes nothing.
-public struct DowngradeVersionTestRequest: ListedMessage {
-    public var ver: String = ""
+package struct DowngradeVersionTestRequest: ListedMessage {
+    package var ver: String = ""
 
-    public init() {}
+    package init() {}
 
-    public init(ver: String = "") { self.ver = ver }
+    package init(ver: String = "") { self.ver = ver }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "ver", &self.ver)
     }
 }
 
 /// Gives a user a token, in every member alike.
-public struct InternalAuthenticateRequest: ListedMessage {
-    public var name: String = ""
+package struct InternalAuthenticateRequest: ListedMessage {
+    package var name: String = ""
     /// Empty in newer releases: the password was checked before the entry was made.
-    public var password: String = ""
-    public var simpleToken: String = ""
+    package var password: String = ""
+    package var simpleToken: String = ""
 
-    public init() {}
+    package init() {}
 
-    public init(name: String = "", password: String = "", simpleToken: String = "") {
+    package init(name: String = "", password: String = "", simpleToken: String = "") {
         self.name = name
         self.password = password
         self.simpleToken = simpleToken
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "name", &self.name)
         try fields.string(2, "password", &self.password)
         try fields.string(3, "simple_token", &self.simpleToken)

@@ -1,6 +1,7 @@
 /// A mistake that a run of a member, or of the controller, makes on purpose, so that it is known to be found. In no build
 /// that is not made for that: `scripts/checks/planted`.
-public enum PlantedBug: String, Sendable, Hashable, CaseIterable {
+@usableFromInline
+package enum PlantedBug: String, Sendable, Hashable, CaseIterable {
     // Consensus
     case votesTwice, votesForShorterLogs, commitsWithoutMajority, replacesWhatItHas
     case readsUnconfirmed, readsBeforeItsTerm, acknowledgesMoreThanItHas
@@ -23,7 +24,7 @@ public enum PlantedBug: String, Sendable, Hashable, CaseIterable {
 
 /// Whether this process makes a mistake. Constantly false but for `scripts/checks/planted`: the compiler drops what it guards.
 @inlinable @inline(__always)
-public func planted(_ bug: PlantedBug) -> Bool {
+package func planted(_ bug: PlantedBug) -> Bool {
     #if QUORATE_PLANTED_BUGS
         unsafe PlantedBug.chosen == bug
     #else
@@ -37,6 +38,6 @@ public func planted(_ bug: PlantedBug) -> Bool {
         @usableFromInline nonisolated(unsafe) static var chosen: PlantedBug?
 
         /// Has this process make the mistake. To be called before any member or controller runs.
-        public func plant() { unsafe Self.chosen = self }
+        package func plant() { unsafe Self.chosen = self }
     }
 #endif

@@ -2,11 +2,11 @@
 /// nor recurses without limit, nor allocates more than the input is long.
 ///
 /// Format: https://protobuf.dev/programming-guides/encoding/
-public struct ProtoReader {
+package struct ProtoReader {
     /// Protobuf's own limit: 2 GiB less one byte.
-    public static let maximumSize = Int(Int32.max)
+    package static let maximumSize = Int(Int32.max)
     /// Levels of messages within messages.
-    public static let maximumDepth = 64
+    package static let maximumDepth = 64
 
     private let source: ArraySlice<UInt8>
     private var offset: Int
@@ -18,16 +18,16 @@ public struct ProtoReader {
     private var fieldStart: Int
 
     /// How a field's value is laid out.
-    public enum WireType: UInt8, Sendable, Hashable {
+    package enum WireType: UInt8, Sendable, Hashable {
         case varint = 0
         case fixed64, lengthDelimited, startGroup, endGroup, fixed32
     }
 
-    public init(_ bytes: [UInt8]) throws(WireError) {
+    package init(_ bytes: [UInt8]) throws(WireError) {
         try self.init(bytes[...])
     }
 
-    public init(_ bytes: ArraySlice<UInt8>) throws(WireError) {
+    package init(_ bytes: ArraySlice<UInt8>) throws(WireError) {
         guard bytes.count <= Self.maximumSize else { throw WireError(.tooLarge, offset: 0) }
         self.source = bytes
         self.offset = bytes.startIndex
@@ -36,7 +36,7 @@ public struct ProtoReader {
     }
 
     /// Moves to the next field and returns its number, or nil at the end of the message.
-    public mutating func nextField() throws(WireError) -> Int? {
+    package mutating func nextField() throws(WireError) -> Int? {
         guard self.offset < self.end else { return nil }
         self.fieldStart = self.offset
         let tag = try self.varint()
@@ -48,32 +48,32 @@ public struct ProtoReader {
         return self.field
     }
 
-    public mutating func uint64() throws(WireError) -> UInt64 {
+    package mutating func uint64() throws(WireError) -> UInt64 {
         try self.expect(.varint)
         return try self.varint()
     }
 
-    public mutating func int64() throws(WireError) -> Int64 {
+    package mutating func int64() throws(WireError) -> Int64 {
         Int64(bitPattern: try self.uint64())
     }
 
     /// The low 32 bits, as protobuf's own parsers do.
-    public mutating func uint32() throws(WireError) -> UInt32 {
+    package mutating func uint32() throws(WireError) -> UInt32 {
         UInt32(truncatingIfNeeded: try self.uint64())
     }
 
-    public mutating func bool() throws(WireError) -> Bool {
+    package mutating func bool() throws(WireError) -> Bool {
         try self.uint64() != 0
     }
 
-    public mutating func enumeration<Value: RawRepresentable>() throws(WireError) -> Value where Value.RawValue == Int32 {
+    package mutating func enumeration<Value: RawRepresentable>() throws(WireError) -> Value where Value.RawValue == Int32 {
         let raw = Int32(truncatingIfNeeded: try self.uint64())
         guard let value = Value(rawValue: raw) else { throw self.error(.unknownEnumValue) }
         return value
     }
 
     /// Appends one value, or all of them when they are packed.
-    public mutating func enumerations<Value: RawRepresentable>(into values: inout [Value]) throws(WireError)
+    package mutating func enumerations<Value: RawRepresentable>(into values: inout [Value]) throws(WireError)
     where Value.RawValue == Int32 {
         guard self.wireType == .lengthDelimited else {
             values.append(try self.enumeration())
@@ -89,7 +89,7 @@ public struct ProtoReader {
     }
 
     /// Appends one value, or all of them when they are packed.
-    public mutating func uint64s(into values: inout [UInt64]) throws(WireError) {
+    package mutating func uint64s(into values: inout [UInt64]) throws(WireError) {
         guard self.wireType == .lengthDelimited else {
             values.append(try self.uint64())
             return
@@ -101,7 +101,7 @@ public struct ProtoReader {
         guard self.offset == end else { throw self.error(.truncated) }
     }
 
-    public mutating func bytes() throws(WireError) -> [UInt8] {
+    package mutating func bytes() throws(WireError) -> [UInt8] {
         let end = try self.lengthDelimitedEnd()
         defer { self.offset = end }
         let range = (self.offset - self.source.startIndex)..<(end - self.source.startIndex)
@@ -109,7 +109,7 @@ public struct ProtoReader {
         return unsafe self.source.span.extracting(range).withUnsafeBufferPointer { unsafe [UInt8]($0) }
     }
 
-    public mutating func string() throws(WireError) -> String {
+    package mutating func string() throws(WireError) -> String {
         let end = try self.lengthDelimitedEnd()
         guard let string = String(validating: self.source[self.offset..<end], as: UTF8.self) else {
             throw self.error(.invalidUTF8)
@@ -118,14 +118,14 @@ public struct ProtoReader {
         return string
     }
 
-    public mutating func message<Message: WireMessage>(_ type: Message.Type = Message.self) throws(WireError) -> Message {
+    package mutating func message<Message: WireMessage>(_ type: Message.Type = Message.self) throws(WireError) -> Message {
         var message = Message()
         try self.merge(into: &message)
         return message
     }
 
     /// Reads a message's fields over those `message` has: what protobuf asks for when a message field comes twice.
-    public mutating func merge<Message: WireMessage>(into message: inout Message) throws(WireError) {
+    package mutating func merge<Message: WireMessage>(into message: inout Message) throws(WireError) {
         let inner = try self.lengthDelimitedEnd()
         let outer = self.end
         guard self.depth < Self.maximumDepth else { throw self.error(.tooDeep) }
@@ -140,7 +140,7 @@ public struct ProtoReader {
     }
 
     /// Passes over the field's value.
-    public mutating func skip() throws(WireError) {
+    package mutating func skip() throws(WireError) {
         switch self.wireType {
         case .varint: _ = try self.varint()
         case .fixed64: try self.advance(by: 8)
@@ -152,7 +152,7 @@ public struct ProtoReader {
     }
 
     /// Passes over the field's value and returns the whole field, tag included, to be kept as it is.
-    public mutating func skipped() throws(WireError) -> [UInt8] {
+    package mutating func skipped() throws(WireError) -> [UInt8] {
         let start = self.fieldStart
         try self.skip()
         return Array(self.source[start..<self.offset])

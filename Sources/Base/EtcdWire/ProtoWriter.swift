@@ -1,32 +1,32 @@
 /// Appends protobuf fields to bytes. A default value is left out, as proto3 does, unless `always` is set, as the messages
 /// of etcd's WAL want it (gogo's "non-nullable").
-public struct ProtoWriter: Sendable {
-    public private(set) var bytes: [UInt8]
+package struct ProtoWriter: Sendable {
+    package private(set) var bytes: [UInt8]
 
     /// - Parameter bytes: What the fields are appended to.
-    public init(_ bytes: [UInt8] = []) {
+    package init(_ bytes: [UInt8] = []) {
         self.bytes = bytes
     }
 
     /// Makes room for the next message, in the same memory unless that is much.
-    public mutating func removeAll() {
+    package mutating func removeAll() {
         self.bytes.removeAll(keepingCapacity: self.bytes.capacity <= 64 << 10)
     }
 
     /// Takes the message in an array of just its size, and makes room for the next. A writer that is used again and again in
     /// this way allocates once for each message, and not each time that one has doubled.
-    public mutating func take() -> [UInt8] {
+    package mutating func take() -> [UInt8] {
         defer { self.removeAll() }
         return unsafe self.bytes.withUnsafeBufferPointer { unsafe [UInt8]($0) }
     }
 
-    public mutating func uint64(_ field: Int, _ value: UInt64, always: Bool = false) {
+    package mutating func uint64(_ field: Int, _ value: UInt64, always: Bool = false) {
         guard always || value != 0 else { return }
         self.tag(field, .varint)
         self.varint(value)
     }
 
-    public mutating func double(_ field: Int, _ value: Double) {
+    package mutating func double(_ field: Int, _ value: Double) {
         guard value != 0 else { return }
         self.tag(field, .fixed64)
         for shift in stride(from: 0, to: 64, by: 8) {
@@ -35,25 +35,25 @@ public struct ProtoWriter: Sendable {
     }
 
     /// A negative value takes ten bytes.
-    public mutating func int64(_ field: Int, _ value: Int64, always: Bool = false) {
+    package mutating func int64(_ field: Int, _ value: Int64, always: Bool = false) {
         self.uint64(field, UInt64(bitPattern: value), always: always)
     }
 
-    public mutating func uint32(_ field: Int, _ value: UInt32, always: Bool = false) {
+    package mutating func uint32(_ field: Int, _ value: UInt32, always: Bool = false) {
         self.uint64(field, UInt64(value), always: always)
     }
 
-    public mutating func bool(_ field: Int, _ value: Bool, always: Bool = false) {
+    package mutating func bool(_ field: Int, _ value: Bool, always: Bool = false) {
         self.uint64(field, value ? 1 : 0, always: always)
     }
 
-    public mutating func enumeration<Value: RawRepresentable>(_ field: Int, _ value: Value, always: Bool = false)
+    package mutating func enumeration<Value: RawRepresentable>(_ field: Int, _ value: Value, always: Bool = false)
     where Value.RawValue == Int32 {
         self.int64(field, Int64(value.rawValue), always: always)
     }
 
     /// Packed, as proto3 writes repeated numbers.
-    public mutating func enumerations<Value: RawRepresentable>(_ field: Int, _ values: [Value]) where Value.RawValue == Int32 {
+    package mutating func enumerations<Value: RawRepresentable>(_ field: Int, _ values: [Value]) where Value.RawValue == Int32 {
         guard !values.isEmpty else { return }
         self.message(field) { writer in
             for value in values {
@@ -63,64 +63,64 @@ public struct ProtoWriter: Sendable {
     }
 
     /// One field for each, as proto2 writes repeated numbers.
-    public mutating func uint64s(_ field: Int, _ values: [UInt64]) {
+    package mutating func uint64s(_ field: Int, _ values: [UInt64]) {
         for value in values {
             self.uint64(field, value, always: true)
         }
     }
 
-    public mutating func bytes(_ field: Int, _ value: [UInt8], always: Bool = false) {
+    package mutating func bytes(_ field: Int, _ value: [UInt8], always: Bool = false) {
         guard always || !value.isEmpty else { return }
         self.tag(field, .lengthDelimited)
         self.varint(UInt64(value.count))
         self.bytes.append(contentsOf: value)
     }
 
-    public mutating func bytes(_ field: Int, _ values: [[UInt8]]) {
+    package mutating func bytes(_ field: Int, _ values: [[UInt8]]) {
         for value in values {
             self.bytes(field, value, always: true)
         }
     }
 
-    public mutating func string(_ field: Int, _ value: String, always: Bool = false) {
+    package mutating func string(_ field: Int, _ value: String, always: Bool = false) {
         guard always || !value.isEmpty else { return }
         self.tag(field, .lengthDelimited)
         self.varint(UInt64(value.utf8.count))
         self.bytes.append(contentsOf: value.utf8)
     }
 
-    public mutating func string(_ field: Int, _ values: [String]) {
+    package mutating func string(_ field: Int, _ values: [String]) {
         for value in values {
             self.string(field, value, always: true)
         }
     }
 
     /// Writes the message even when all its fields are defaults: a message field has presence.
-    public mutating func message<Message: WireMessage>(_ field: Int, _ value: Message) {
+    package mutating func message<Message: WireMessage>(_ field: Int, _ value: Message) {
         self.message(field) { writer in
             value.encode(into: &writer)
         }
     }
 
-    public mutating func message<Message: WireMessage>(_ field: Int, _ value: Message?) {
+    package mutating func message<Message: WireMessage>(_ field: Int, _ value: Message?) {
         guard let value else { return }
         self.message(field, value)
     }
 
-    public mutating func message<Message: WireMessage>(_ field: Int, _ values: [Message]) {
+    package mutating func message<Message: WireMessage>(_ field: Int, _ values: [Message]) {
         for value in values {
             self.message(field, value)
         }
     }
 
     /// Fields that were kept as they came.
-    public mutating func raw(_ fields: [UInt8]) {
+    package mutating func raw(_ fields: [UInt8]) {
         self.bytes.append(contentsOf: fields)
     }
 
     /// How many bytes a number takes.
     @inlinable
-    public static func size(ofVarint value: UInt64) -> Int {
+    package static func size(ofVarint value: UInt64) -> Int {
         (UInt64.bitWidth - (value | 1).leadingZeroBitCount + 6) / 7
     }
 
@@ -148,7 +148,7 @@ public struct ProtoWriter: Sendable {
     }
 
     /// What `body` writes, as one field.
-    public mutating func message(_ field: Int, _ body: (inout ProtoWriter) -> Void) {
+    package mutating func message(_ field: Int, _ body: (inout ProtoWriter) -> Void) {
         self.tag(field, .lengthDelimited)
         // Two bytes are left for the length, so that messages of 128 bytes to 16 KiB need not be moved. Shorter ones move fast.
         let start = self.bytes.count

@@ -1,42 +1,42 @@
 // raftpb (proto2): what raft members say to each other, and a member to its own storage.
 
 /// One message between raft members (`raftpb.Message`). What a field means depends on the kind.
-public struct RaftMessage: WireMessage {
+package struct RaftMessage: WireMessage {
     /// More entries than any member puts into one message; what claims to hold more is refused.
-    public static let maximumEntries = 1 << 20
+    package static let maximumEntries = 1 << 20
 
-    public var kind: Kind = .hup
-    public var to: UInt64 = 0
-    public var from: UInt64 = 0
+    package var kind: Kind = .hup
+    package var to: UInt64 = 0
+    package var from: UInt64 = 0
     /// The sender's term; 0 in what is not bound to one, such as a forwarded proposal.
-    public var term: UInt64 = 0
+    package var term: UInt64 = 0
     /// The term of the log's entry at `index`.
-    public var logTerm: UInt64 = 0
+    package var logTerm: UInt64 = 0
     /// The entry before `entries`; in answers, the entry that is acknowledged or refused.
-    public var index: UInt64 = 0
+    package var index: UInt64 = 0
     /// A slice, so that a leader's log can be sent as it stands.
-    public var entries: ArraySlice<RaftEntry> = []
-    public var commit: UInt64 = 0
-    public var snapshot: RaftSnapshot?
-    public var reject = false
+    package var entries: ArraySlice<RaftEntry> = []
+    package var commit: UInt64 = 0
+    package var snapshot: RaftSnapshot?
+    package var reject = false
     /// In a refusal, where the logs may still agree.
-    public var rejectHint: UInt64 = 0
-    public var context: [UInt8] = []
+    package var rejectHint: UInt64 = 0
+    package var context: [UInt8] = []
     /// Only in ``Kind/storageAppend``.
-    public var vote: UInt64 = 0
+    package var vote: UInt64 = 0
     /// What is to be delivered once this message's writes are done. Only between a member and its own storage.
-    public var responses: [RaftMessage] = []
+    package var responses: [RaftMessage] = []
 
-    public init() {}
+    package init() {}
 
-    public init(_ kind: Kind, to: UInt64 = 0, from: UInt64 = 0, term: UInt64 = 0) {
+    package init(_ kind: Kind, to: UInt64 = 0, from: UInt64 = 0, term: UInt64 = 0) {
         self.kind = kind
         self.to = to
         self.from = from
         self.term = term
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.kind = try reader.enumeration()
         case 2: self.to = try reader.uint64()
@@ -63,7 +63,7 @@ public struct RaftMessage: WireMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.enumeration(1, self.kind, always: true)
         writer.uint64(2, self.to, always: true)
         writer.uint64(3, self.from, always: true)
@@ -83,7 +83,7 @@ public struct RaftMessage: WireMessage {
     }
 
     /// What a message asks or answers, by raftpb's numbers.
-    public enum Kind: Int32, Sendable, Hashable, CaseIterable {
+    package enum Kind: Int32, Sendable, Hashable, CaseIterable {
         case hup = 0
         case beat, proposal, append, appendResponse, vote, voteResponse, snapshot, heartbeat, heartbeatResponse
         case unreachable, snapshotStatus, checkQuorum, transferLeader, timeoutNow, readIndex, readIndexResponse

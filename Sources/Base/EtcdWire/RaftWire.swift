@@ -1,28 +1,28 @@
 // raftpb (proto2). Its scalar fields are "non-nullable": written even when zero, so that bytes equal etcd's own.
 
 /// One entry of the raft log.
-public struct RaftEntry: WireMessage {
-    public var kind: Kind = .normal
-    public var term: UInt64 = 0
-    public var index: UInt64 = 0
+package struct RaftEntry: WireMessage {
+    package var kind: Kind = .normal
+    package var term: UInt64 = 0
+    package var index: UInt64 = 0
     /// An encoded ``InternalRaftRequest``, or a `ConfChange`; empty for the entry a new leader begins its term with.
-    public var data: [UInt8] = []
+    package var data: [UInt8] = []
 
-    public enum Kind: Int32, Sendable, Hashable {
+    package enum Kind: Int32, Sendable, Hashable {
         case normal = 0
         case confChange, confChangeV2
     }
 
-    public init() {}
+    package init() {}
 
-    public init(kind: Kind = .normal, term: UInt64, index: UInt64, data: [UInt8]) {
+    package init(kind: Kind = .normal, term: UInt64, index: UInt64, data: [UInt8]) {
         self.kind = kind
         self.term = term
         self.index = index
         self.data = data
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.kind = try reader.enumeration()
         case 2: self.term = try reader.uint64()
@@ -32,7 +32,7 @@ public struct RaftEntry: WireMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.enumeration(1, self.kind, always: true)
         writer.uint64(2, self.term, always: true)
         writer.uint64(3, self.index, always: true)
@@ -41,20 +41,20 @@ public struct RaftEntry: WireMessage {
 }
 
 /// What a raft member must not forget: its term, whom it voted for in it, and how far the log is committed.
-public struct HardState: WireMessage {
-    public var term: UInt64 = 0
-    public var vote: UInt64 = 0
-    public var commit: UInt64 = 0
+package struct HardState: WireMessage {
+    package var term: UInt64 = 0
+    package var vote: UInt64 = 0
+    package var commit: UInt64 = 0
 
-    public init() {}
+    package init() {}
 
-    public init(term: UInt64, vote: UInt64, commit: UInt64) {
+    package init(term: UInt64, vote: UInt64, commit: UInt64) {
         self.term = term
         self.vote = vote
         self.commit = commit
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.term = try reader.uint64()
         case 2: self.vote = try reader.uint64()
@@ -63,7 +63,7 @@ public struct HardState: WireMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.uint64(1, self.term, always: true)
         writer.uint64(2, self.vote, always: true)
         writer.uint64(3, self.commit, always: true)
@@ -71,21 +71,21 @@ public struct HardState: WireMessage {
 }
 
 /// Who votes and who learns.
-public struct ConfState: WireMessage {
-    public var voters: [UInt64] = []
-    public var learners: [UInt64] = []
-    public var votersOutgoing: [UInt64] = []
-    public var learnersNext: [UInt64] = []
-    public var autoLeave = false
+package struct ConfState: WireMessage {
+    package var voters: [UInt64] = []
+    package var learners: [UInt64] = []
+    package var votersOutgoing: [UInt64] = []
+    package var learnersNext: [UInt64] = []
+    package var autoLeave = false
 
-    public init() {}
+    package init() {}
 
-    public init(voters: [UInt64], learners: [UInt64] = []) {
+    package init(voters: [UInt64], learners: [UInt64] = []) {
         self.voters = voters
         self.learners = learners
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: try reader.uint64s(into: &self.voters)
         case 2: try reader.uint64s(into: &self.learners)
@@ -96,7 +96,7 @@ public struct ConfState: WireMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.uint64s(1, self.voters)
         writer.uint64s(2, self.learners)
         writer.uint64s(3, self.votersOutgoing)
@@ -106,20 +106,20 @@ public struct ConfState: WireMessage {
 }
 
 /// Where in the log a snapshot stands.
-public struct RaftSnapshotMetadata: WireMessage {
-    public var confState = ConfState()
-    public var index: UInt64 = 0
-    public var term: UInt64 = 0
+package struct RaftSnapshotMetadata: WireMessage {
+    package var confState = ConfState()
+    package var index: UInt64 = 0
+    package var term: UInt64 = 0
 
-    public init() {}
+    package init() {}
 
-    public init(confState: ConfState, index: UInt64, term: UInt64) {
+    package init(confState: ConfState, index: UInt64, term: UInt64) {
         self.confState = confState
         self.index = index
         self.term = term
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: try reader.merge(into: &self.confState)
         case 2: self.index = try reader.uint64()
@@ -128,7 +128,7 @@ public struct RaftSnapshotMetadata: WireMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.message(1, self.confState)
         writer.uint64(2, self.index, always: true)
         writer.uint64(3, self.term, always: true)
@@ -136,18 +136,18 @@ public struct RaftSnapshotMetadata: WireMessage {
 }
 
 /// The state a log's entries up to its index came to (`raftpb.Snapshot`).
-public struct RaftSnapshot: WireMessage {
-    public var data: [UInt8] = []
-    public var metadata = RaftSnapshotMetadata()
+package struct RaftSnapshot: WireMessage {
+    package var data: [UInt8] = []
+    package var metadata = RaftSnapshotMetadata()
 
-    public init() {}
+    package init() {}
 
-    public init(data: [UInt8], metadata: RaftSnapshotMetadata) {
+    package init(data: [UInt8], metadata: RaftSnapshotMetadata) {
         self.data = data
         self.metadata = metadata
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.data = try reader.bytes()
         case 2: try reader.merge(into: &self.metadata)
@@ -155,7 +155,7 @@ public struct RaftSnapshot: WireMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.bytes(1, self.data)
         writer.message(2, self.metadata)
     }

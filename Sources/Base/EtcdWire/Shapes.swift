@@ -1,106 +1,106 @@
 // Messages that differ in their names alone share one shape, and are aliases of it.
 
 /// A message without fields.
-public struct EmptyMessage: ListedMessage {
-    public init() {}
+package struct EmptyMessage: ListedMessage {
+    package init() {}
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {}
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {}
 }
 
-public typealias StatusRequest = EmptyMessage
-public typealias DefragmentRequest = EmptyMessage
-public typealias HashRequest = EmptyMessage
-public typealias SnapshotRequest = EmptyMessage
-public typealias WatchProgressRequest = EmptyMessage
-public typealias LeaseLeasesRequest = EmptyMessage
-public typealias AuthEnableRequest = EmptyMessage
-public typealias AuthDisableRequest = EmptyMessage
-public typealias AuthStatusRequest = EmptyMessage
-public typealias AuthUserListRequest = EmptyMessage
-public typealias AuthRoleListRequest = EmptyMessage
+package typealias StatusRequest = EmptyMessage
+package typealias DefragmentRequest = EmptyMessage
+package typealias HashRequest = EmptyMessage
+package typealias SnapshotRequest = EmptyMessage
+package typealias WatchProgressRequest = EmptyMessage
+package typealias LeaseLeasesRequest = EmptyMessage
+package typealias AuthEnableRequest = EmptyMessage
+package typealias AuthDisableRequest = EmptyMessage
+package typealias AuthStatusRequest = EmptyMessage
+package typealias AuthUserListRequest = EmptyMessage
+package typealias AuthRoleListRequest = EmptyMessage
 
 /// A response that says no more than that it was done.
-public struct HeaderResponse: ListedMessage {
-    public var header = ResponseHeader()
+package struct HeaderResponse: ListedMessage {
+    package var header = ResponseHeader()
 
-    public init() {}
+    package init() {}
 
-    public init(header: ResponseHeader) { self.header = header }
+    package init(header: ResponseHeader) { self.header = header }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
     }
 }
 
-public typealias CompactionResponse = HeaderResponse
-public typealias LeaseRevokeResponse = HeaderResponse
-public typealias LeaseCheckpointResponse = HeaderResponse
-public typealias DefragmentResponse = HeaderResponse
-public typealias MoveLeaderResponse = HeaderResponse
-public typealias AuthEnableResponse = HeaderResponse
-public typealias AuthDisableResponse = HeaderResponse
-public typealias AuthUserAddResponse = HeaderResponse
-public typealias AuthUserDeleteResponse = HeaderResponse
-public typealias AuthUserChangePasswordResponse = HeaderResponse
-public typealias AuthUserGrantRoleResponse = HeaderResponse
-public typealias AuthUserRevokeRoleResponse = HeaderResponse
-public typealias AuthRoleAddResponse = HeaderResponse
-public typealias AuthRoleDeleteResponse = HeaderResponse
-public typealias AuthRoleGrantPermissionResponse = HeaderResponse
-public typealias AuthRoleRevokePermissionResponse = HeaderResponse
+package typealias CompactionResponse = HeaderResponse
+package typealias LeaseRevokeResponse = HeaderResponse
+package typealias LeaseCheckpointResponse = HeaderResponse
+package typealias DefragmentResponse = HeaderResponse
+package typealias MoveLeaderResponse = HeaderResponse
+package typealias AuthEnableResponse = HeaderResponse
+package typealias AuthDisableResponse = HeaderResponse
+package typealias AuthUserAddResponse = HeaderResponse
+package typealias AuthUserDeleteResponse = HeaderResponse
+package typealias AuthUserChangePasswordResponse = HeaderResponse
+package typealias AuthUserGrantRoleResponse = HeaderResponse
+package typealias AuthUserRevokeRoleResponse = HeaderResponse
+package typealias AuthRoleAddResponse = HeaderResponse
+package typealias AuthRoleDeleteResponse = HeaderResponse
+package typealias AuthRoleGrantPermissionResponse = HeaderResponse
+package typealias AuthRoleRevokePermissionResponse = HeaderResponse
 
 /// A response with every member, as they are after the change asked for.
-public struct MembersResponse: ListedMessage {
-    public var header = ResponseHeader()
-    public var members: [Member] = []
+package struct MembersResponse: ListedMessage {
+    package var header = ResponseHeader()
+    package var members: [Member] = []
 
-    public init() {}
+    package init() {}
 
-    public init(header: ResponseHeader = ResponseHeader(), members: [Member] = []) {
+    package init(header: ResponseHeader = ResponseHeader(), members: [Member] = []) {
         self.header = header
         self.members = members
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
         try fields.message(2, "members", &self.members)
     }
 }
 
-public typealias MemberRemoveResponse = MembersResponse
-public typealias MemberUpdateResponse = MembersResponse
-public typealias MemberListResponse = MembersResponse
-public typealias MemberPromoteResponse = MembersResponse
+package typealias MemberRemoveResponse = MembersResponse
+package typealias MemberUpdateResponse = MembersResponse
+package typealias MemberListResponse = MembersResponse
+package typealias MemberPromoteResponse = MembersResponse
 
 /// A request about one thing by its name.
-public struct NameRequest: ListedMessage {
-    public var name: String = ""
+package struct NameRequest: ListedMessage {
+    package var name: String = ""
 
-    public init() {}
+    package init() {}
 
-    public init(name: String) { self.name = name }
+    package init(name: String) { self.name = name }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "name", &self.name)
     }
 }
 
-public typealias AuthUserGetRequest = NameRequest
-public typealias AuthUserDeleteRequest = NameRequest
-public typealias AuthRoleAddRequest = NameRequest
+package typealias AuthUserGetRequest = NameRequest
+package typealias AuthUserDeleteRequest = NameRequest
+package typealias AuthRoleAddRequest = NameRequest
 
 /// A request about one role.
-public struct RoleRequest: ListedMessage {
-    public var role: String = ""
+package struct RoleRequest: ListedMessage {
+    package var role: String = ""
 
-    public init() {}
+    package init() {}
 
-    public init(role: String) { self.role = role }
+    package init(role: String) { self.role = role }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "role", &self.role)
     }
 }
 
-public typealias AuthRoleGetRequest = RoleRequest
-public typealias AuthRoleDeleteRequest = RoleRequest
+package typealias AuthRoleGetRequest = RoleRequest
+package typealias AuthRoleDeleteRequest = RoleRequest

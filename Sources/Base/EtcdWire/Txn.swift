@@ -1,15 +1,15 @@
 /// One condition of a transaction: what `target` of the keys of `[key, rangeEnd)` is compared to.
-public struct Compare: ListedMessage {
-    public var result = CompareResult.equal
-    public var target = CompareTarget.version
-    public var key: [UInt8] = []
+package struct Compare: ListedMessage {
+    package var result = CompareResult.equal
+    package var target = CompareTarget.version
+    package var key: [UInt8] = []
     /// What the target is compared to. When it is another target's, or missing, it counts as zero or empty.
-    public var operand: Operand?
-    public var rangeEnd: [UInt8] = []
+    package var operand: Operand?
+    package var rangeEnd: [UInt8] = []
 
-    public init() {}
+    package init() {}
 
-    public init(
+    package init(
         result: CompareResult = .equal, target: CompareTarget = .version, key: [UInt8] = [], operand: Operand? = nil,
         rangeEnd: [UInt8] = []
     ) {
@@ -21,31 +21,31 @@ public struct Compare: ListedMessage {
     }
 
     /// Compares the number of puts since the key was created; 0 when it does not exist.
-    public static func version(of key: [UInt8], _ result: CompareResult, _ version: Int64) -> Compare {
+    package static func version(of key: [UInt8], _ result: CompareResult, _ version: Int64) -> Compare {
         Compare(result: result, target: .version, key: key, operand: .version(version))
     }
 
     /// Compares the revision that created the key; 0 when it does not exist.
-    public static func createRevision(of key: [UInt8], _ result: CompareResult, _ revision: Int64) -> Compare {
+    package static func createRevision(of key: [UInt8], _ result: CompareResult, _ revision: Int64) -> Compare {
         Compare(result: result, target: .create, key: key, operand: .createRevision(revision))
     }
 
     /// Compares the revision that changed the key last; 0 when it does not exist.
-    public static func modRevision(of key: [UInt8], _ result: CompareResult, _ revision: Int64) -> Compare {
+    package static func modRevision(of key: [UInt8], _ result: CompareResult, _ revision: Int64) -> Compare {
         Compare(result: result, target: .mod, key: key, operand: .modRevision(revision))
     }
 
     /// Compares the value; false whatever the result asked for when the key does not exist.
-    public static func value(of key: [UInt8], _ result: CompareResult, _ value: [UInt8]) -> Compare {
+    package static func value(of key: [UInt8], _ result: CompareResult, _ value: [UInt8]) -> Compare {
         Compare(result: result, target: .value, key: key, operand: .value(value))
     }
 
     /// Compares the lease; 0 when the key hangs on none or does not exist.
-    public static func lease(of key: [UInt8], _ result: CompareResult, _ lease: Int64) -> Compare {
+    package static func lease(of key: [UInt8], _ result: CompareResult, _ lease: Int64) -> Compare {
         Compare(result: result, target: .lease, key: key, operand: .lease(lease))
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.enumeration(1, "result", &self.result)
         try fields.enumeration(2, "target", &self.target)
         try fields.bytes(3, "key", &self.key)
@@ -57,7 +57,7 @@ public struct Compare: ListedMessage {
         try fields.bytes(64, "range_end", &self.rangeEnd)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.result = try reader.enumeration()
         case 2: self.target = try reader.enumeration()
@@ -72,7 +72,7 @@ public struct Compare: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.enumeration(1, self.result)
         writer.enumeration(2, self.target)
         writer.bytes(3, self.key)
@@ -113,25 +113,25 @@ public struct Compare: ListedMessage {
     }
 
     /// How the key's side must stand to the operand.
-    public enum CompareResult: Int32, NamedValue {
+    package enum CompareResult: Int32, NamedValue {
         case equal = 0
         case greater, less, notEqual
 
-        public static var fullName: String { "etcdserverpb.Compare.CompareResult" }
-        public static var names: [String] { ["EQUAL", "GREATER", "LESS", "NOT_EQUAL"] }
+        package static var fullName: String { "etcdserverpb.Compare.CompareResult" }
+        package static var names: [String] { ["EQUAL", "GREATER", "LESS", "NOT_EQUAL"] }
     }
 
     /// What is compared.
-    public enum CompareTarget: Int32, NamedValue {
+    package enum CompareTarget: Int32, NamedValue {
         case version = 0
         case create, mod, value, lease
 
-        public static var fullName: String { "etcdserverpb.Compare.CompareTarget" }
-        public static var names: [String] { ["VERSION", "CREATE", "MOD", "VALUE", "LEASE"] }
+        package static var fullName: String { "etcdserverpb.Compare.CompareTarget" }
+        package static var names: [String] { ["VERSION", "CREATE", "MOD", "VALUE", "LEASE"] }
     }
 
     /// The other side of the comparison (`target_union`).
-    public enum Operand: Sendable, Hashable {
+    package enum Operand: Sendable, Hashable {
         case version(Int64)
         case createRevision(Int64)
         case modRevision(Int64)
@@ -141,24 +141,24 @@ public struct Compare: ListedMessage {
 }
 
 /// One operation of a transaction. One that says nothing reads as a range without a key, which no server accepts.
-public enum RequestOp: ListedMessage {
+package enum RequestOp: ListedMessage {
     case range(RangeRequest)
     case put(PutRequest)
     case deleteRange(DeleteRangeRequest)
     case txn(TxnRequest)
 
-    public init() {
+    package init() {
         self = .range(RangeRequest())
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.message(1, "request_range", &self.range)
         try fields.message(2, "request_put", &self.put)
         try fields.message(3, "request_delete_range", &self.deleteRange)
         try fields.message(4, "request_txn", &self.txn)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self = .range(try reader.message())
         case 2: self = .put(try reader.message())
@@ -168,7 +168,7 @@ public enum RequestOp: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         switch self {
         case .range(let request): writer.message(1, request)
         case .put(let request): writer.message(2, request)
@@ -199,24 +199,24 @@ public enum RequestOp: ListedMessage {
 }
 
 /// What one operation of a transaction came to.
-public enum ResponseOp: ListedMessage {
+package enum ResponseOp: ListedMessage {
     case range(RangeResponse)
     case put(PutResponse)
     case deleteRange(DeleteRangeResponse)
     case txn(TxnResponse)
 
-    public init() {
+    package init() {
         self = .range(RangeResponse())
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.message(1, "response_range", &self.range)
         try fields.message(2, "response_put", &self.put)
         try fields.message(3, "response_delete_range", &self.deleteRange)
         try fields.message(4, "response_txn", &self.txn)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self = .range(try reader.message())
         case 2: self = .put(try reader.message())
@@ -226,7 +226,7 @@ public enum ResponseOp: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         switch self {
         case .range(let response): writer.message(1, response)
         case .put(let response): writer.message(2, response)
@@ -257,26 +257,26 @@ public enum ResponseOp: ListedMessage {
 }
 
 /// When every comparison holds does `success`, else `failure`, as one change.
-public struct TxnRequest: ListedMessage {
-    public var compare: [Compare] = []
-    public var success: [RequestOp] = []
-    public var failure: [RequestOp] = []
+package struct TxnRequest: ListedMessage {
+    package var compare: [Compare] = []
+    package var success: [RequestOp] = []
+    package var failure: [RequestOp] = []
 
-    public init() {}
+    package init() {}
 
-    public init(compare: [Compare] = [], success: [RequestOp] = [], failure: [RequestOp] = []) {
+    package init(compare: [Compare] = [], success: [RequestOp] = [], failure: [RequestOp] = []) {
         self.compare = compare
         self.success = success
         self.failure = failure
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.message(1, "compare", &self.compare)
         try fields.message(2, "success", &self.success)
         try fields.message(3, "failure", &self.failure)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.compare.append(try reader.message())
         case 2: self.success.append(try reader.message())
@@ -285,7 +285,7 @@ public struct TxnRequest: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.message(1, self.compare)
         writer.message(2, self.success)
         writer.message(3, self.failure)
@@ -293,27 +293,27 @@ public struct TxnRequest: ListedMessage {
 }
 
 /// What a transaction came to: one response for each operation of the branch taken.
-public struct TxnResponse: ListedMessage {
-    public var header = ResponseHeader()
+package struct TxnResponse: ListedMessage {
+    package var header = ResponseHeader()
     /// Whether the comparisons held.
-    public var succeeded: Bool = false
-    public var responses: [ResponseOp] = []
+    package var succeeded: Bool = false
+    package var responses: [ResponseOp] = []
 
-    public init() {}
+    package init() {}
 
-    public init(header: ResponseHeader = ResponseHeader(), succeeded: Bool = false, responses: [ResponseOp] = []) {
+    package init(header: ResponseHeader = ResponseHeader(), succeeded: Bool = false, responses: [ResponseOp] = []) {
         self.header = header
         self.succeeded = succeeded
         self.responses = responses
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.message(1, "header", &self.header)
         try fields.bool(2, "succeeded", &self.succeeded)
         try fields.message(3, "responses", &self.responses)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: try reader.merge(into: &self.header)
         case 2: self.succeeded = try reader.bool()
@@ -324,7 +324,7 @@ public struct TxnResponse: ListedMessage {
 
     /// The header is always there. That of a transaction within another is empty, as etcd's is, and clients that look into it
     /// without asking whether there is one find it.
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.message(1, self.header)
         writer.bool(2, self.succeeded)
         writer.message(3, self.responses)

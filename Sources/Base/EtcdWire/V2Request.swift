@@ -2,32 +2,32 @@
 ///
 /// Up to 3.5 members publish their names and the cluster's version by it, in log entries that hold nothing else.
 /// Every field but two is written even when zero.
-public struct V2Request: WireMessage {
-    public var id: UInt64 = 0
+package struct V2Request: WireMessage {
+    package var id: UInt64 = 0
     /// `PUT`, `DELETE`, `QGET`, `SYNC`, ...
-    public var method: String = ""
-    public var path: String = ""
+    package var method: String = ""
+    package var path: String = ""
     /// `Val`, as etcd names it.
-    public var value: String = ""
-    public var dir: Bool = false
-    public var prevValue: String = ""
-    public var prevIndex: UInt64 = 0
-    public var prevExist: Bool?
+    package var value: String = ""
+    package var dir: Bool = false
+    package var prevValue: String = ""
+    package var prevIndex: UInt64 = 0
+    package var prevExist: Bool?
     /// Nanoseconds since 1970; 0 for never.
-    public var expiration: Int64 = 0
-    public var wait: Bool = false
-    public var since: UInt64 = 0
-    public var recursive: Bool = false
-    public var sorted: Bool = false
-    public var quorum: Bool = false
+    package var expiration: Int64 = 0
+    package var wait: Bool = false
+    package var since: UInt64 = 0
+    package var recursive: Bool = false
+    package var sorted: Bool = false
+    package var quorum: Bool = false
     /// Nanoseconds since 1970.
-    public var time: Int64 = 0
-    public var stream: Bool = false
-    public var refresh: Bool?
+    package var time: Int64 = 0
+    package var stream: Bool = false
+    package var refresh: Bool?
 
-    public init() {}
+    package init() {}
 
-    public init(
+    package init(
         id: UInt64 = 0, method: String = "", path: String = "", value: String = "", dir: Bool = false, prevValue: String = "",
         prevIndex: UInt64 = 0, prevExist: Bool? = nil, expiration: Int64 = 0, wait: Bool = false, since: UInt64 = 0,
         recursive: Bool = false, sorted: Bool = false, quorum: Bool = false, time: Int64 = 0, stream: Bool = false,
@@ -52,7 +52,7 @@ public struct V2Request: WireMessage {
         self.refresh = refresh
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.id = try reader.uint64()
         case 2: self.method = try reader.string()
@@ -75,7 +75,7 @@ public struct V2Request: WireMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.uint64(1, self.id, always: true)
         writer.string(2, self.method, always: true)
         writer.string(3, self.path, always: true)

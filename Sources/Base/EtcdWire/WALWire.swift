@@ -1,27 +1,27 @@
 // walpb and snappb (proto2): what etcd's write-ahead log and `.snap` files hold.
 
 /// One record of the write-ahead log (`walpb.Record`).
-public struct WALRecord: WireMessage {
+package struct WALRecord: WireMessage {
     /// What ``data`` is: see ``Kind``. Kept as a number, for a record's own number may be damaged.
-    public var kind: Int64 = 0
+    package var kind: Int64 = 0
     /// CRC-32C of the data of all records since the first segment, this one's included.
-    public var crc: UInt32 = 0
-    public var data: [UInt8] = []
+    package var crc: UInt32 = 0
+    package var data: [UInt8] = []
 
-    public enum Kind: Int64, Sendable, Hashable {
+    package enum Kind: Int64, Sendable, Hashable {
         case metadata = 1
         case entry, state, crc, snapshot
     }
 
-    public init() {}
+    package init() {}
 
-    public init(_ kind: Kind, crc: UInt32, data: [UInt8]) {
+    package init(_ kind: Kind, crc: UInt32, data: [UInt8]) {
         self.kind = kind.rawValue
         self.crc = crc
         self.data = data
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.kind = try reader.int64()
         case 2: self.crc = try reader.uint32()
@@ -30,7 +30,7 @@ public struct WALRecord: WireMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.int64(1, self.kind, always: true)
         writer.uint32(2, self.crc, always: true)
         writer.bytes(3, self.data)
@@ -38,21 +38,21 @@ public struct WALRecord: WireMessage {
 }
 
 /// A snapshot the log knows of (`walpb.Snapshot`).
-public struct WALSnapshot: WireMessage {
-    public var index: UInt64 = 0
-    public var term: UInt64 = 0
+package struct WALSnapshot: WireMessage {
+    package var index: UInt64 = 0
+    package var term: UInt64 = 0
     /// Absent in logs before etcd 3.5, and at index 0.
-    public var confState: ConfState?
+    package var confState: ConfState?
 
-    public init() {}
+    package init() {}
 
-    public init(index: UInt64, term: UInt64, confState: ConfState? = nil) {
+    package init(index: UInt64, term: UInt64, confState: ConfState? = nil) {
         self.index = index
         self.term = term
         self.confState = confState
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.index = try reader.uint64()
         case 2: self.term = try reader.uint64()
@@ -64,7 +64,7 @@ public struct WALSnapshot: WireMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.uint64(1, self.index, always: true)
         writer.uint64(2, self.term, always: true)
         writer.message(3, self.confState)
@@ -72,18 +72,18 @@ public struct WALSnapshot: WireMessage {
 }
 
 /// Whose log it is: the data of the first record of every segment (`etcdserverpb.Metadata`).
-public struct WALMetadata: WireMessage {
-    public var nodeID: UInt64 = 0
-    public var clusterID: UInt64 = 0
+package struct WALMetadata: WireMessage {
+    package var nodeID: UInt64 = 0
+    package var clusterID: UInt64 = 0
 
-    public init() {}
+    package init() {}
 
-    public init(nodeID: UInt64, clusterID: UInt64) {
+    package init(nodeID: UInt64, clusterID: UInt64) {
         self.nodeID = nodeID
         self.clusterID = clusterID
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.nodeID = try reader.uint64()
         case 2: self.clusterID = try reader.uint64()
@@ -91,27 +91,27 @@ public struct WALMetadata: WireMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.uint64(1, self.nodeID, always: true)
         writer.uint64(2, self.clusterID, always: true)
     }
 }
 
 /// The outer form of a `.snap` file (`snappb.snapshot`).
-public struct SnapshotFile: WireMessage {
+package struct SnapshotFile: WireMessage {
     /// CRC-32C of ``data``.
-    public var crc: UInt32 = 0
+    package var crc: UInt32 = 0
     /// An encoded ``RaftSnapshot``.
-    public var data: [UInt8] = []
+    package var data: [UInt8] = []
 
-    public init() {}
+    package init() {}
 
-    public init(crc: UInt32, data: [UInt8]) {
+    package init(crc: UInt32, data: [UInt8]) {
         self.crc = crc
         self.data = data
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.crc = try reader.uint32()
         case 2: self.data = try reader.bytes()
@@ -119,7 +119,7 @@ public struct SnapshotFile: WireMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.uint32(1, self.crc, always: true)
         writer.bytes(2, self.data)
     }

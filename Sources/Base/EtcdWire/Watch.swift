@@ -1,22 +1,22 @@
 /// Opens a watch on `[key, rangeEnd)`; see ``RangeRequest`` for the bounds.
-public struct WatchCreateRequest: ListedMessage {
-    public var key: [UInt8] = []
-    public var rangeEnd: [UInt8] = []
+package struct WatchCreateRequest: ListedMessage {
+    package var key: [UInt8] = []
+    package var rangeEnd: [UInt8] = []
     /// The first revision to tell of; 0 for what comes next.
-    public var startRevision: Int64 = 0
+    package var startRevision: Int64 = 0
     /// Whether to send an empty response now and then when nothing changes.
-    public var progressNotify: Bool = false
-    public var filters: [FilterType] = []
+    package var progressNotify: Bool = false
+    package var filters: [FilterType] = []
     /// Whether events carry the key as it was.
-    public var prevKv: Bool = false
+    package var prevKv: Bool = false
     /// The id to use on this stream; 0 to be given one.
-    public var watchID: Int64 = 0
+    package var watchID: Int64 = 0
     /// Whether one revision's events may be split over responses.
-    public var fragment: Bool = false
+    package var fragment: Bool = false
 
-    public init() {}
+    package init() {}
 
-    public init(
+    package init(
         key: [UInt8] = [], rangeEnd: [UInt8] = [], startRevision: Int64 = 0, progressNotify: Bool = false,
         filters: [FilterType] = [], prevKv: Bool = false, watchID: Int64 = 0, fragment: Bool = false
     ) {
@@ -30,7 +30,7 @@ public struct WatchCreateRequest: ListedMessage {
         self.fragment = fragment
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.bytes(1, "key", &self.key)
         try fields.bytes(2, "range_end", &self.rangeEnd)
         try fields.int64(3, "start_revision", &self.startRevision)
@@ -41,7 +41,7 @@ public struct WatchCreateRequest: ListedMessage {
         try fields.bool(8, "fragment", &self.fragment)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.key = try reader.bytes()
         case 2: self.rangeEnd = try reader.bytes()
@@ -55,7 +55,7 @@ public struct WatchCreateRequest: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.bytes(1, self.key)
         writer.bytes(2, self.rangeEnd)
         writer.int64(3, self.startRevision)
@@ -67,58 +67,58 @@ public struct WatchCreateRequest: ListedMessage {
     }
 
     /// What to leave out.
-    public enum FilterType: Int32, NamedValue {
+    package enum FilterType: Int32, NamedValue {
         case noPut = 0
         case noDelete
 
-        public static var fullName: String { "etcdserverpb.WatchCreateRequest.FilterType" }
-        public static var names: [String] { ["NOPUT", "NODELETE"] }
+        package static var fullName: String { "etcdserverpb.WatchCreateRequest.FilterType" }
+        package static var names: [String] { ["NOPUT", "NODELETE"] }
     }
 }
 
 /// Ends a watch.
-public struct WatchCancelRequest: ListedMessage {
-    public var watchID: Int64 = 0
+package struct WatchCancelRequest: ListedMessage {
+    package var watchID: Int64 = 0
 
-    public init() {}
+    package init() {}
 
-    public init(watchID: Int64 = 0) {
+    package init(watchID: Int64 = 0) {
         self.watchID = watchID
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.int64(1, "watch_id", &self.watchID)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self.watchID = try reader.int64()
         default: try reader.skip()
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.int64(1, self.watchID)
     }
 }
 
 /// What a watch has to tell.
-public struct WatchResponse: ListedMessage {
-    public var header = ResponseHeader()
+package struct WatchResponse: ListedMessage {
+    package var header = ResponseHeader()
     /// -1 when the response is about the whole stream.
-    public var watchID: Int64 = 0
-    public var created: Bool = false
-    public var canceled: Bool = false
+    package var watchID: Int64 = 0
+    package var created: Bool = false
+    package var canceled: Bool = false
     /// When canceled because the history asked for is gone: the revision it is gone up to.
-    public var compactRevision: Int64 = 0
-    public var cancelReason: String = ""
+    package var compactRevision: Int64 = 0
+    package var cancelReason: String = ""
     /// Whether more events of the same revision follow in the next response.
-    public var fragment: Bool = false
-    public var events: [WatchEvent] = []
+    package var fragment: Bool = false
+    package var events: [WatchEvent] = []
 
-    public init() {}
+    package init() {}
 
-    public init(
+    package init(
         header: ResponseHeader = ResponseHeader(), watchID: Int64 = 0, created: Bool = false, canceled: Bool = false,
         compactRevision: Int64 = 0, cancelReason: String = "", fragment: Bool = false, events: [WatchEvent] = []
     ) {
@@ -132,7 +132,7 @@ public struct WatchResponse: ListedMessage {
         self.events = events
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.header(&self.header)
         try fields.int64(2, "watch_id", &self.watchID)
         try fields.bool(3, "created", &self.created)
@@ -143,7 +143,7 @@ public struct WatchResponse: ListedMessage {
         try fields.message(11, "events", &self.events)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: try reader.merge(into: &self.header)
         case 2: self.watchID = try reader.int64()
@@ -157,7 +157,7 @@ public struct WatchResponse: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         writer.header(self.header)
         writer.int64(2, self.watchID)
         writer.bool(3, self.created)
@@ -170,22 +170,22 @@ public struct WatchResponse: ListedMessage {
 }
 
 /// What a client says on a watch stream. A request that says nothing reads as `progress`, which harms nobody.
-public enum WatchRequest: ListedMessage {
+package enum WatchRequest: ListedMessage {
     case create(WatchCreateRequest)
     case cancel(WatchCancelRequest)
     case progress(WatchProgressRequest)
 
-    public init() {
+    package init() {
         self = .progress(WatchProgressRequest())
     }
 
-    public mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.message(1, "create_request", &self.create)
         try fields.message(2, "cancel_request", &self.cancel)
         try fields.message(3, "progress_request", &self.progress)
     }
 
-    public mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
+    package mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
         case 1: self = .create(try reader.message())
         case 2: self = .cancel(try reader.message())
@@ -194,7 +194,7 @@ public enum WatchRequest: ListedMessage {
         }
     }
 
-    public func encode(into writer: inout ProtoWriter) {
+    package func encode(into writer: inout ProtoWriter) {
         switch self {
         case .create(let request): writer.message(1, request)
         case .cancel(let request): writer.message(2, request)

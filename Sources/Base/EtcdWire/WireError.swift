@@ -1,20 +1,20 @@
 /// Why bytes are not the message they were taken for, and where that was seen.
-public struct WireError: Error, Hashable, CustomStringConvertible {
-    public var problem: Problem
+package struct WireError: Error, Hashable, CustomStringConvertible {
+    package var problem: Problem
     /// Bytes from the start of the outermost message.
-    public var offset: Int
+    package var offset: Int
 
-    public init(_ problem: Problem, offset: Int) {
+    package init(_ problem: Problem, offset: Int) {
         self.problem = problem
         self.offset = offset
     }
 
-    public var description: String {
+    package var description: String {
         "malformed message at byte \(self.offset): \(self.problem.rawValue)"
     }
 
     /// What was wrong.
-    public enum Problem: String, Sendable, Hashable {
+    package enum Problem: String, Sendable, Hashable {
         case truncated = "a field ends after its message"
         case varintTooLong = "a varint takes more than ten bytes"
         case invalidTag = "field number 0 or above 536870911"

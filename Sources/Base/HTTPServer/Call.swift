@@ -1,8 +1,8 @@
-public import NIOCore
+package import NIOCore
 
 /// Names a call on a server, for as long as the server runs. An answer to a call that has ended meanwhile (cancelled, or its
 /// connection gone) is dropped.
-public struct CallID: Hashable, Sendable {
+package struct CallID: Hashable, Sendable {
     /// The event loop, by its place in the server's group.
     var loop: UInt32
     /// The connection, by its place among those of the loop, and the how manieth in that place.
@@ -14,18 +14,18 @@ public struct CallID: Hashable, Sendable {
 }
 
 /// What a handler is told of a call besides the message.
-public struct CallContext: Sendable {
-    public let id: CallID
+package struct CallContext: Sendable {
+    package let id: CallID
     /// When the client stops waiting (`grpc-timeout`), on the clock of the event loops; nil when it never does.
-    public let deadline: NIODeadline?
+    package let deadline: NIODeadline?
     /// The request's header fields. Nothing is parsed until it is asked for.
-    public let metadata: Metadata
+    package let metadata: Metadata
     let client: ConnectedClient
 
     /// Whom the connection is with: `127.0.0.1:45678`, or `@` on a unix socket, as Go prints them.
-    public var peer: String { self.client.peer }
+    package var peer: String { self.client.peer }
     /// The common name in the certificate that the client showed and that was accepted. Nil without one.
-    public var commonName: String? { self.client.commonName }
+    package var commonName: String? { self.client.commonName }
 }
 
 /// Who is at the other end of a connection.
@@ -42,7 +42,7 @@ final class ConnectedClient: Sendable {
 }
 
 /// The result of a unary gRPC handler.
-public enum UnaryResponse: Sendable {
+package enum UnaryResponse: Sendable {
     /// The reply's bytes.
     case message([UInt8])
     /// The same, where they are in a buffer already.
@@ -55,17 +55,17 @@ public enum UnaryResponse: Sendable {
 /// Answers a unary call. It runs on the event loop of the call's connection, so it must be quick and never block.
 ///
 /// The request's bytes are lent for the time of the call: what outlives it is copied.
-public typealias UnaryHandler = @Sendable (_ request: RawSpan, _ call: CallContext) -> UnaryResponse
+package typealias UnaryHandler = @Sendable (_ request: RawSpan, _ call: CallContext) -> UnaryResponse
 
 /// Whether a stream's handler takes more messages.
-public enum StreamDemand: Sendable {
+package enum StreamDemand: Sendable {
     case more
     /// None until ``ReplyBatch/resume(_:)``: what comes meanwhile stays within the stream's window, and then with the client.
     case hold
 }
 
 /// Why a stream is over.
-public enum StreamEnd: Hashable, Sendable {
+package enum StreamEnd: Hashable, Sendable {
     /// Its status has been handed to the connection.
     case finished
     /// The client cancelled it, or broke the protocol on it.
@@ -80,7 +80,7 @@ public enum StreamEnd: Hashable, Sendable {
 
 /// What happens on one streaming call, told on the event loop of its connection: quick, and never blocking.
 /// Writing goes through a ``ReplyBatch``, from any thread.
-public protocol StreamHandler: AnyObject, Sendable {
+package protocol StreamHandler: AnyObject, Sendable {
     /// A message came. Its bytes are lent for the time of the call.
     func received(_ message: RawSpan) -> StreamDemand
     /// The client sends no more messages.
@@ -92,4 +92,4 @@ public protocol StreamHandler: AnyObject, Sendable {
 }
 
 /// Makes the handler of a new streaming call. Runs on the call's event loop.
-public typealias StreamHandlerFactory = @Sendable (_ call: StreamCall) -> any StreamHandler
+package typealias StreamHandlerFactory = @Sendable (_ call: StreamCall) -> any StreamHandler

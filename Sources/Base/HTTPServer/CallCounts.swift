@@ -1,30 +1,30 @@
 internal import NIOCore
 
 /// How many calls a server has served since it started, and what was said in them.
-public struct CallCounts: Sendable, Hashable {
+package struct CallCounts: Sendable, Hashable {
     /// Of one method.
-    public struct Method: Sendable, Hashable {
+    package struct Method: Sendable, Hashable {
         /// `/SERVICE/METHOD`.
-        public internal(set) var path: String
-        public internal(set) var kind: Kind
-        public internal(set) var started: UInt64 = 0
+        package internal(set) var path: String
+        package internal(set) var kind: Kind
+        package internal(set) var started: UInt64 = 0
         /// Messages that came, and that were sent.
-        public internal(set) var received: UInt64 = 0
-        public internal(set) var sent: UInt64 = 0
+        package internal(set) var received: UInt64 = 0
+        package internal(set) var sent: UInt64 = 0
         /// Calls that have ended, by their status' code; other codes than gRPC's own are counted as unknown (2).
-        public internal(set) var handled = [UInt64](repeating: 0, count: 17)
+        package internal(set) var handled = [UInt64](repeating: 0, count: 17)
         /// How long they took; nil where that is not measured (``HTTPServerConfiguration/timesCalls``).
-        public internal(set) var durations: Durations?
+        package internal(set) var durations: Durations?
     }
 
     /// How long calls took, streams from their first moment to their last.
-    public struct Durations: Sendable, Hashable {
+    package struct Durations: Sendable, Hashable {
         /// In seconds: those that gRPC's middleware for Prometheus has.
-        public static let bounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
+        package static let bounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
         /// Of each bound, the calls above the one before; last, those above all.
-        public internal(set) var counts = [UInt64](repeating: 0, count: Self.bounds.count + 1)
+        package internal(set) var counts = [UInt64](repeating: 0, count: Self.bounds.count + 1)
         /// In seconds.
-        public internal(set) var sum: Double = 0
+        package internal(set) var sum: Double = 0
 
         mutating func observe(_ time: TimeAmount) {
             let seconds = Double(time.nanoseconds) / 1e9
@@ -38,16 +38,16 @@ public struct CallCounts: Sendable, Hashable {
         }
     }
 
-    public enum Kind: String, Sendable, Hashable {
+    package enum Kind: String, Sendable, Hashable {
         case unary
         case serverStream = "server_stream"
         case bidirectional = "bidi_stream"
     }
 
-    public internal(set) var methods: [Method] = []
+    package internal(set) var methods: [Method] = []
     /// Bytes of connections that speak gRPC, as they are on the wire.
-    public internal(set) var receivedBytes: UInt64 = 0
-    public internal(set) var sentBytes: UInt64 = 0
+    package internal(set) var receivedBytes: UInt64 = 0
+    package internal(set) var sentBytes: UInt64 = 0
 
     mutating func add(_ other: CallCounts) {
         precondition(self.methods.count == other.methods.count, "the counts are of servers of the same methods")

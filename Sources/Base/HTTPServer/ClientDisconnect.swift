@@ -1,7 +1,7 @@
 internal import Synchronization
 
 /// Signals that the client of an HTTP request has disconnected, so that its handler can stop.
-public final class ClientDisconnect: Sendable {
+package final class ClientDisconnect: Sendable {
     private enum State {
         case present([@Sendable () -> Void])
         case gone
@@ -9,10 +9,10 @@ public final class ClientDisconnect: Sendable {
 
     private let state = Mutex(State.present([]))
 
-    public init() {}
+    package init() {}
 
     /// Calls the function once, from any thread, when the client goes before it has the whole answer; at once if it is gone.
-    public func whenGone(_ body: @escaping @Sendable () -> Void) {
+    package func whenGone(_ body: @escaping @Sendable () -> Void) {
         let isGone = self.state.withLock { state in
             guard case .present(let others) = state else { return true }
             state = .present(others + [body])

@@ -1,36 +1,36 @@
 internal import NIOCore
-public import NIOHTTP1
+package import NIOHTTP1
 
 /// A request that is not gRPC, on the port that gRPC is served on: over HTTP/1, or over HTTP/2 and told as HTTP/1 would.
-public struct HTTP1Request: Sendable {
-    public var method: HTTPMethod
+package struct HTTP1Request: Sendable {
+    package var method: HTTPMethod
     /// Path and query as they came: `/health?exclude=NOSPACE`.
-    public var target: String
-    public var headers: HTTPHeaders
+    package var target: String
+    package var headers: HTTPHeaders
     /// Nil when it was larger than ``HTTPServerConfiguration/Limits/maxHTTP1Body``.
-    public var body: [UInt8]?
+    package var body: [UInt8]?
     /// As ``CallContext/peer``.
-    public var peer: String
+    package var peer: String
     /// Of the client, while it has not the whole answer.
-    public let departure = ClientDisconnect()
+    package let departure = ClientDisconnect()
     /// Whether it came over TLS.
-    public var isSecure = false
+    package var isSecure = false
     /// Set in place of ``body`` where ``HTTPServerConfiguration/streamsBody`` says so and the body's length is not known.
-    public var bodyStream: RequestBodyStream?
+    package var bodyStream: RequestBodyStream?
     /// Whether it opens a WebSocket, whose messages are the lines of ``bodyStream``. A response with status 101 and a streaming
     /// body accepts that.
-    public var opensWebSocket = false
+    package var opensWebSocket = false
     /// As ``CallContext/commonName``.
     package var commonName: String?
 
-    public var path: Substring {
+    package var path: Substring {
         self.target.prefix { $0 != "?" }
     }
 }
 
 /// The answer to a request that is not gRPC.
-public struct HTTP1Response: Sendable {
-    public enum Body: Sendable {
+package struct HTTP1Response: Sendable {
+    package enum Body: Sendable {
         /// `content-length` is added.
         case whole([UInt8])
         /// What a function writes until it returns, in chunks. Its task is cancelled when the client goes or the server shuts
@@ -38,21 +38,21 @@ public struct HTTP1Response: Sendable {
         case stream(@Sendable (HTTP1Writer) async throws -> Void)
     }
 
-    public var status: HTTPResponseStatus
-    public var headers: HTTPHeaders
-    public var body: Body
+    package var status: HTTPResponseStatus
+    package var headers: HTTPHeaders
+    package var body: Body
 
-    public init(_ status: HTTPResponseStatus, headers: HTTPHeaders = [:], body: [UInt8] = []) {
+    package init(_ status: HTTPResponseStatus, headers: HTTPHeaders = [:], body: [UInt8] = []) {
         self.status = status
         self.headers = headers
         self.body = .whole(body)
     }
 
-    public init(_ status: HTTPResponseStatus, _ contentType: String, _ text: String) {
+    package init(_ status: HTTPResponseStatus, _ contentType: String, _ text: String) {
         self.init(status, headers: ["content-type": contentType], body: Array(text.utf8))
     }
 
-    public init(
+    package init(
         _ status: HTTPResponseStatus, headers: HTTPHeaders = [:], stream: @escaping @Sendable (HTTP1Writer) async throws -> Void
     ) {
         self.status = status
@@ -62,7 +62,7 @@ public struct HTTP1Response: Sendable {
 }
 
 /// Writes the body of an answer, part by part. Of use until the function that it was given to returns.
-public struct HTTP1Writer: Sendable {
+package struct HTTP1Writer: Sendable {
     /// Resumed when there is room for the next part, or with an error when there never will be.
     typealias Continuation = CheckedContinuation<Void, any Error>
 
@@ -72,14 +72,14 @@ public struct HTTP1Writer: Sendable {
     /// Sends a part, and returns when there is room for the next: a client that does not read is waited for.
     ///
     /// - Throws: `CancellationError` when the client is gone, or when the server shuts down and the client does not read.
-    public func write(_ bytes: [UInt8]) async throws {
+    package func write(_ bytes: [UInt8]) async throws {
         try await withCheckedThrowingContinuation { self.send(bytes, $0) }
     }
 }
 
 /// Answers requests that are not gRPC. Runs on the event loop of the connection: `respond` may be called at once, or later from
 /// any thread; once.
-public typealias HTTP1Handler =
+package typealias HTTP1Handler =
     @Sendable (
         _ request: HTTP1Request, _ respond: @escaping @Sendable (HTTP1Response) -> Void
     ) -> Void

@@ -1,7 +1,7 @@
 internal import Glibc
-public import NIOCore
-public import NIOHTTP1
-public import NIOPosix
+package import NIOCore
+package import NIOHTTP1
+package import NIOPosix
 internal import NIOSSL
 internal import Network
 internal import Platform
@@ -11,7 +11,7 @@ internal import Synchronization
 /// which it speaks.
 ///
 /// Handlers run on the event loops. Answers that come later are handed over by ``send(_:)``, from any thread.
-public final class HTTPServer: Sendable {
+package final class HTTPServer: Sendable {
     private struct State {
         var listeners: [any Channel] = []
         var ticks: [RepeatedTask] = []
@@ -46,7 +46,7 @@ public final class HTTPServer: Sendable {
     ///   - refusal: What a client over HTTP/1 is told that there is no room for.
     ///   - http1: Answers requests that are not gRPC; by default each is told 404.
     ///   - group: The event loops; the caller ends them, after ``shutdown(grace:)``.
-    public init(
+    package init(
         configuration: HTTPServerConfiguration, methods: MethodTable, group: MultiThreadedEventLoopGroup,
         onOpen: @escaping @Sendable () -> Void = {},
         refusal: @escaping @Sendable (ConnectionRefusal) -> HTTP1Response = { $0.response },
@@ -71,10 +71,10 @@ public final class HTTPServer: Sendable {
     }
 
     /// Connections that are open.
-    public var connectionCount: Int { self.state.withLock(\.connections) }
+    package var connectionCount: Int { self.state.withLock(\.connections) }
 
     /// Tells, on some event loop, what has been counted since the server started.
-    public func countCalls(_ body: @escaping @Sendable (CallCounts) -> Void) {
+    package func countCalls(_ body: @escaping @Sendable (CallCounts) -> Void) {
         let empty = self.methods.counts
         let parts = self.mailboxes.map { mailbox in
             mailbox.loop.submit { mailbox.connections.value.counter.counts(empty) }
@@ -86,7 +86,7 @@ public final class HTTPServer: Sendable {
     /// Listens on every address of the configuration, or on none and throws.
     /// - Parameter opens: Whether connections are taken from now on. Otherwise they wait for ``open()``.
     /// - Returns: The addresses, ports chosen.
-    public func start(opens: Bool = true) async throws -> [SocketAddress] {
+    package func start(opens: Bool = true) async throws -> [SocketAddress] {
         if opens { self.state.withLock { $0.isOpen = true } }
         var listeners: [any Channel] = []
         do {
@@ -121,7 +121,7 @@ public final class HTTPServer: Sendable {
     }
 
     /// Takes the connections that wait, and those to come.
-    public func open() {
+    package func open() {
         let listeners = self.state.withLock { state in
             state.isOpen = true
             return state.listeners
@@ -142,7 +142,7 @@ public final class HTTPServer: Sendable {
 
     /// Hands answers to the connections, waking each event loop at most once. Those that come after ``shutdown(grace:)`` are
     /// dropped.
-    public func send(_ batch: ReplyBatch) {
+    package func send(_ batch: ReplyBatch) {
         guard !self.hasEnded else { return }
         for (number, part) in batch.parts.enumerated() where !part.entries.isEmpty { self.mailboxes[number].send(part) }
     }
@@ -150,7 +150,7 @@ public final class HTTPServer: Sendable {
     /// Stops listening, tells every client to go elsewhere (GOAWAY), ends the streams that only their clients would end, and
     /// waits for the other calls under way. Those that are left after `grace` are ended too, and who does not read that within
     /// half a second, or `grace` if that is less, is closed. A later call waits for the first one.
-    public func shutdown(grace: TimeAmount) async {
+    package func shutdown(grace: TimeAmount) async {
         await self.state.withLock { state in
             let shutdown = state.shutdown ?? Task { await self.closeConnections(grace: grace) }
             state.shutdown = shutdown

@@ -3,7 +3,7 @@ internal import NIOCore
 
 extension HTTPServer {
     /// Why ``start(opens:)`` cannot listen, in words for who chose the address.
-    public static func listenProblem(_ error: any Error) -> String {
+    package static func listenProblem(_ error: any Error) -> String {
         if let error = error as? SocketAddressError.UnknownHost { return "no address is known: \(error.errorDescription)" }
         switch (error as? IOError)?.errnoCode {
         case EADDRINUSE: return "another controller, or another program, listens here"

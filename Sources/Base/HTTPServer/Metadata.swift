@@ -2,7 +2,7 @@ internal import NIOHPACK
 internal import Platform
 
 /// A request's header fields, parsed only where they are asked for. Names are lower case, as HTTP/2 has them.
-public struct Metadata: Sendable {
+package struct Metadata: Sendable {
     private let headers: HPACKHeaders
 
     init(_ headers: HPACKHeaders) {
@@ -10,17 +10,17 @@ public struct Metadata: Sendable {
     }
 
     /// The first value of a field. Of one whose name ends in `-bin` it is the base64 text; see ``binary(_:)``.
-    public subscript(_ name: String) -> String? {
+    package subscript(_ name: String) -> String? {
         self.headers.first(name: name)
     }
 
     /// Every value of a field, in order.
-    public func all(_ name: String) -> [String] {
+    package func all(_ name: String) -> [String] {
         self.headers[name]
     }
 
     /// The bytes of a field whose name ends in `-bin`; nil when there is none or it is not base64.
-    public func binary(_ name: String) -> [UInt8]? {
+    package func binary(_ name: String) -> [UInt8]? {
         self.headers.first(name: name).flatMap { Base64.decode($0.utf8) }
     }
 }

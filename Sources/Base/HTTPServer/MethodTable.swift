@@ -1,7 +1,7 @@
 /// What the server serves: a handler for each path, `/etcdserverpb.KV/Put`.
-public struct MethodTable: Sendable {
+package struct MethodTable: Sendable {
     /// How a method is served.
-    public enum Handler: Sendable {
+    package enum Handler: Sendable {
         case unary(UnaryHandler)
         /// One request, then messages until the status.
         case serverStream(StreamHandlerFactory)
@@ -16,15 +16,15 @@ public struct MethodTable: Sendable {
     private var services: Set<String> = []
 
     /// Told on the event loop that a unary call was cancelled that has not been answered. Its answer would be dropped.
-    public var unaryCancelled: (@Sendable (CallID) -> Void)?
+    package var unaryCancelled: (@Sendable (CallID) -> Void)?
     /// Told on an event loop when it has handed out all calls of one round of reading: the time to wake a thread that
     /// collects them.
-    public var roundEnded: (@Sendable () -> Void)?
+    package var roundEnded: (@Sendable () -> Void)?
 
-    public init() {}
+    package init() {}
 
     /// - Precondition: The path is `/SERVICE/METHOD` and has no handler yet.
-    public mutating func add(_ path: String, _ handler: Handler) {
+    package mutating func add(_ path: String, _ handler: Handler) {
         let parts = path.split(separator: "/", omittingEmptySubsequences: false)
         precondition(parts.count == 3 && parts[0].isEmpty, "\(path) is not /SERVICE/METHOD")
         precondition(self.numbers[path] == nil, "\(path) has a handler already")
@@ -33,15 +33,15 @@ public struct MethodTable: Sendable {
         self.services.insert(String(parts[1]))
     }
 
-    public mutating func unary(_ path: String, _ handler: @escaping UnaryHandler) {
+    package mutating func unary(_ path: String, _ handler: @escaping UnaryHandler) {
         self.add(path, .unary(handler))
     }
 
-    public mutating func serverStream(_ path: String, _ factory: @escaping StreamHandlerFactory) {
+    package mutating func serverStream(_ path: String, _ factory: @escaping StreamHandlerFactory) {
         self.add(path, .serverStream(factory))
     }
 
-    public mutating func bidirectional(_ path: String, _ factory: @escaping StreamHandlerFactory) {
+    package mutating func bidirectional(_ path: String, _ factory: @escaping StreamHandlerFactory) {
         self.add(path, .bidirectional(factory))
     }
 

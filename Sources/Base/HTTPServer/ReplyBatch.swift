@@ -1,9 +1,9 @@
-public import NIOCore
-public import Platform
+package import NIOCore
+package import Platform
 
 /// Answers to calls, put together on any thread and handed to the event loops all at once: ``HTTPServer/send(_:)`` wakes
 /// each loop that has any at most once.
-public struct ReplyBatch: Sendable {
+package struct ReplyBatch: Sendable {
     /// One answer; its bytes stand in the part's arena.
     struct Entry: Sendable {
         enum Kind: Sendable {
@@ -58,28 +58,28 @@ public struct ReplyBatch: Sendable {
 
     private(set) var parts: [Part] = []
 
-    public init() {}
+    package init() {}
 
-    public var isEmpty: Bool { self.parts.allSatisfy(\.entries.isEmpty) }
+    package var isEmpty: Bool { self.parts.allSatisfy(\.entries.isEmpty) }
 
     /// Answers a unary call.
-    public mutating func reply(_ call: CallID, _ message: [UInt8]) {
+    package mutating func reply(_ call: CallID, _ message: [UInt8]) {
         self.append(call, .reply) { $0.writeBytes(message) }
     }
 
     /// Answers a unary call with what `write` appends.
-    public mutating func reply(_ call: CallID, write: (inout ByteBuffer) -> Void) {
+    package mutating func reply(_ call: CallID, write: (inout ByteBuffer) -> Void) {
         self.append(call, .reply, write)
     }
 
     /// Answers a unary call with a message that the event loop reads from `source`, no faster than the client takes it. The
     /// source goes away with the call: also when the client has taken nothing for the limits' `idleTimeout`.
-    public mutating func reply(_ call: CallID, from source: any ByteSource) {
+    package mutating func reply(_ call: CallID, from source: any ByteSource) {
         self.append(call, .longReply(source)) { _ in }
     }
 
     /// Sends `count` messages on a stream, which the event loop reads from `source` likewise, each with its gRPC prefix.
-    public mutating func messages(_ call: StreamCall, count: Int, from source: any ByteSource) {
+    package mutating func messages(_ call: StreamCall, count: Int, from source: any ByteSource) {
         call.handedOver(source.left)
         self.append(call.id, .messages(call, count: count, source)) { _ in }
     }
@@ -91,23 +91,23 @@ public struct ReplyBatch: Sendable {
     }
 
     /// Sends a message on a stream.
-    public mutating func message(_ call: StreamCall, _ message: [UInt8]) {
+    package mutating func message(_ call: StreamCall, _ message: [UInt8]) {
         self.append(call.id, .message(call)) { $0.writeBytes(message) }
         call.handedOver(message.count)
     }
 
     /// Sends the message that `write` appends on a stream.
-    public mutating func message(_ call: StreamCall, write: (inout ByteBuffer) -> Void) {
+    package mutating func message(_ call: StreamCall, write: (inout ByteBuffer) -> Void) {
         call.handedOver(self.append(call.id, .message(call), write))
     }
 
     /// Ends a call: a stream with any status, or a unary call with an error.
-    public mutating func finish(_ call: CallID, _ status: GRPCStatus) {
+    package mutating func finish(_ call: CallID, _ status: GRPCStatus) {
         self.append(call, .finish(status)) { _ in }
     }
 
     /// Lets a stream's handler have messages again after ``StreamDemand/hold``.
-    public mutating func resume(_ call: CallID) {
+    package mutating func resume(_ call: CallID) {
         self.append(call, .resume) { _ in }
     }
 

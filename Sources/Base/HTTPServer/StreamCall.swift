@@ -1,9 +1,9 @@
 internal import Synchronization
 
 /// A streaming call as its writer sees it: what to address messages to, and how much is still on its way. Any thread.
-public final class StreamCall: Sendable {
-    public let context: CallContext
-    public var id: CallID { self.context.id }
+package final class StreamCall: Sendable {
+    package let context: CallContext
+    package var id: CallID { self.context.id }
     private let highMark: Int
     private let lowMark: Int
     /// Bytes that writers have handed over and the connection has not sent. One counter, so that a message on its way from a
@@ -21,11 +21,11 @@ public final class StreamCall: Sendable {
     }
 
     /// Bytes handed over that the connection has not sent.
-    public var pendingBytes: Int { self.pending.load(ordering: .sequentiallyConsistent) }
+    package var pendingBytes: Int { self.pending.load(ordering: .sequentiallyConsistent) }
 
     /// Whether the client reads fast enough. Once this has been false, ``StreamHandler/becameWritable()`` follows when what
     /// is under way has sunk below the low mark. A writer that goes on regardless is ended at the configured limit.
-    public var canWrite: Bool {
+    package var canWrite: Bool {
         if self.pendingBytes < self.highMark { return true }
         // Said first and looked at again, so that the event loop either sees that someone waits or is seen to be done.
         self.isAwaited.store(true, ordering: .sequentiallyConsistent)

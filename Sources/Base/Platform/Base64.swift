@@ -1,9 +1,9 @@
 /// Base64 with the standard alphabet (RFC 4648, section 4).
-public enum Base64 {
+package enum Base64 {
     private static let letters = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
 
     /// With padding.
-    public static func encode(_ bytes: [UInt8]) -> String {
+    package static func encode(_ bytes: [UInt8]) -> String {
         var text: [UInt8] = []
         text.reserveCapacity((bytes.count + 2) / 3 * 4)
         for start in stride(from: 0, to: bytes.count, by: 3) {
@@ -17,7 +17,7 @@ public enum Base64 {
     }
 
     /// Accepts text with and without padding. Returns nil for anything else.
-    public static func decode(_ text: some Collection<UInt8>) -> [UInt8]? {
+    package static func decode(_ text: some Collection<UInt8>) -> [UInt8]? {
         var characters = Array(text)[...]
         for _ in 0..<2 where characters.last == UInt8(ascii: "=") { characters = characters.dropLast() }
         guard characters.count % 4 != 1 else { return nil }

@@ -1,5 +1,5 @@
 /// Bytes that are made only when somebody takes them, straight into the taker's memory. Their number is known before.
-public protocol ByteSource: Sendable {
+package protocol ByteSource: Sendable {
     /// Bytes that have not been taken.
     var left: Int { get }
     /// About how much memory the source keeps for itself until it goes away, in bytes. It never changes.
@@ -14,7 +14,7 @@ public protocol ByteSource: Sendable {
 
 extension ByteSource {
     /// Fills all of `memory` with the next bytes.
-    public mutating func fill(_ memory: UnsafeMutableRawBufferPointer) throws {
+    package mutating func fill(_ memory: UnsafeMutableRawBufferPointer) throws {
         precondition(memory.count <= self.left, "a source is asked for no more than it has")
         var part = unsafe OutputRawSpan(buffer: memory, initializedCount: 0)
         try self.fill(&part)
@@ -23,7 +23,7 @@ extension ByteSource {
     }
 
     /// A copy of the next `count` bytes.
-    public mutating func take(_ count: Int) throws -> [UInt8] {
+    package mutating func take(_ count: Int) throws -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: count)
         unsafe try bytes.withUnsafeMutableBytes { unsafe try self.fill($0) }
         return bytes
@@ -34,7 +34,7 @@ extension ByteSource {
 /// that have gone out. Each call appends as much as fits.
 extension OutputRawSpan {
     @inlinable
-    public mutating func append(_ bytes: RawSpan, skipping skip: inout Int) {
+    package mutating func append(_ bytes: RawSpan, skipping skip: inout Int) {
         let start = min(skip, bytes.byteCount)
         skip -= start
         let count = min(bytes.byteCount - start, self.freeCapacity)
@@ -48,13 +48,13 @@ extension OutputRawSpan {
     }
 
     @inlinable
-    public mutating func append(_ byte: UInt8, skipping skip: inout Int) {
+    package mutating func append(_ byte: UInt8, skipping skip: inout Int) {
         if skip > 0 { skip -= 1 } else if self.freeCapacity > 0 { self.append(byte) }
     }
 
     /// Seven bits a byte, the lowest first, as protobuf has numbers.
     @inlinable
-    public mutating func append(varint value: UInt64, skipping skip: inout Int) {
+    package mutating func append(varint value: UInt64, skipping skip: inout Int) {
         var rest = value
         while rest >= 0x80 {
             self.append(UInt8(truncatingIfNeeded: rest) | 0x80, skipping: &skip)

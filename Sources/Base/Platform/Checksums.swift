@@ -2,18 +2,18 @@ internal import CPlatform
 
 /// CRC-32C (Castagnoli polynomial, reflected, as in iSCSI and etcd's write-ahead log): by the processor's instruction
 /// where there is one, by table elsewhere. The check value of "123456789" is `0xE3069283`.
-public enum CRC32C {
+package enum CRC32C {
     /// - Parameter crc: The checksum of what came before; 0 at the start.
     /// - Returns: The checksum of all before and `bytes`.
-    public static func checksum(_ bytes: [UInt8], continuing crc: UInt32 = 0) -> UInt32 {
+    package static func checksum(_ bytes: [UInt8], continuing crc: UInt32 = 0) -> UInt32 {
         unsafe bytes.withUnsafeBytes { unsafe self.checksum($0.bytes, continuing: crc) }
     }
 
-    public static func checksum(_ bytes: ArraySlice<UInt8>, continuing crc: UInt32 = 0) -> UInt32 {
+    package static func checksum(_ bytes: ArraySlice<UInt8>, continuing crc: UInt32 = 0) -> UInt32 {
         unsafe bytes.withUnsafeBytes { unsafe self.checksum($0.bytes, continuing: crc) }
     }
 
-    public static func checksum(_ bytes: RawSpan, continuing crc: UInt32 = 0) -> UInt32 {
+    package static func checksum(_ bytes: RawSpan, continuing crc: UInt32 = 0) -> UInt32 {
         guard self.hasInstruction else { return self.byTable(bytes, continuing: crc) }
         return unsafe bytes.withUnsafeBytes { unsafe quorate_crc32c(crc, $0.baseAddress, $0.count) }
     }
@@ -38,8 +38,8 @@ public enum CRC32C {
 }
 
 /// FNV-1a with 64 bits (Fowler, Noll, Vo), the checksum of bbolt's meta pages.
-public enum FNV1a {
-    public static func checksum(_ bytes: some Sequence<UInt8>) -> UInt64 {
+package enum FNV1a {
+    package static func checksum(_ bytes: some Sequence<UInt8>) -> UInt64 {
         bytes.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x0000_0100_0000_01B3 }
     }
 }

@@ -1,5 +1,5 @@
 /// Where time comes from. Only the shell asks it; pure modules are handed the answer.
-public protocol WallClock: Sendable {
+package protocol WallClock: Sendable {
     /// The wall-clock time, for people and schedules.
     func now() -> Timestamp
     /// Time since some fixed point that never goes back, for time-outs and leases.
@@ -9,24 +9,24 @@ public protocol WallClock: Sendable {
 }
 
 /// The machine's own clock.
-public struct SystemClock: WallClock {
+package struct SystemClock: WallClock {
     /// One for all of them: what one clock began another may end.
     private static let start = ContinuousClock.now
 
-    public init() {}
+    package init() {}
 
-    public func now() -> Timestamp {
+    package func now() -> Timestamp {
         let (seconds, nanoseconds) = realTime()
         return Timestamp(nanoseconds: seconds &* 1_000_000_000 &+ nanoseconds)
     }
 
-    public func uptime() -> Duration {
+    package func uptime() -> Duration {
         // Before the time that it is compared with: the first who asks sets it.
         let start = Self.start
         return ContinuousClock.now - start
     }
 
-    public func sleep(for duration: Duration) async throws {
+    package func sleep(for duration: Duration) async throws {
         try await Task.sleep(for: duration)
     }
 }

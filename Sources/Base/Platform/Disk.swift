@@ -3,7 +3,7 @@
 ///
 /// Every call is synchronous and may block: callers run it on a thread of their own, never on the cooperative pool.
 /// Paths are plain strings; a directory's entries are names. No call retries a failed sync: the caller stops.
-public protocol Disk: Sendable {
+package protocol Disk: Sendable {
     /// Opens a file.
     func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile
     /// Renames over whatever is there. Durable only after ``syncDirectory(_:)`` of both directories.
@@ -23,13 +23,13 @@ public protocol Disk: Sendable {
 
 extension Disk {
     /// A disk without links says so with `EOPNOTSUPP`.
-    public func link(_ path: String, to target: String) throws(DiskError) {
+    package func link(_ path: String, to target: String) throws(DiskError) {
         throw DiskError(operation: "symlink", path: path, code: 95, reason: "Operation not supported")
     }
 }
 
 /// One open file.
-public protocol DiskFile: AnyObject, Sendable {
+package protocol DiskFile: AnyObject, Sendable {
     var path: String { get }
     func size() throws(DiskError) -> Int64
     /// Reads up to `count` bytes at `offset`; fewer only at the end of the file.
@@ -52,18 +52,18 @@ public protocol DiskFile: AnyObject, Sendable {
 
 extension DiskFile {
     /// A file that knows one kind of lock alone.
-    public func tryFlock() throws(DiskError) -> Bool {
+    package func tryFlock() throws(DiskError) -> Bool {
         try self.tryLock()
     }
 
     /// A file that cannot be mapped says so with `ENODEV`.
-    public func map(_ size: Int64) throws(DiskError) -> DiskMapping {
+    package func map(_ size: Int64) throws(DiskError) -> DiskMapping {
         throw DiskError(operation: "mmap", path: self.path, code: 19, reason: "No such device")
     }
 }
 
 /// How a file is opened, and whether it is made.
-public enum OpenMode: Sendable {
+package enum OpenMode: Sendable {
     /// Must exist.
     case read
     /// Must exist.
@@ -75,15 +75,15 @@ public enum OpenMode: Sendable {
 }
 
 /// What a disk says of a file or directory.
-public struct FileInfo: Sendable, Hashable {
-    public var isDirectory: Bool
+package struct FileInfo: Sendable, Hashable {
+    package var isDirectory: Bool
     /// Bytes.
-    public var size: Int64
-    public var modified: Timestamp
+    package var size: Int64
+    package var modified: Timestamp
     /// Differs between files that are there at the same time: another number means another file. 0 where it is not known.
-    public var inode: UInt64
+    package var inode: UInt64
 
-    public init(isDirectory: Bool, size: Int64, modified: Timestamp, inode: UInt64 = 0) {
+    package init(isDirectory: Bool, size: Int64, modified: Timestamp, inode: UInt64 = 0) {
         self.isDirectory = isDirectory
         self.size = size
         self.modified = modified
@@ -92,23 +92,23 @@ public struct FileInfo: Sendable, Hashable {
 }
 
 /// A failed file operation: which, on what, and the system's error number.
-public struct DiskError: Error, Hashable, CustomStringConvertible {
+package struct DiskError: Error, Hashable, CustomStringConvertible {
     /// The call's name, such as `fdatasync`.
-    public var operation: String
-    public var path: String
+    package var operation: String
+    package var path: String
     /// The error number of `errno`.
-    public var code: Int32
+    package var code: Int32
     /// The system's words for `code`; of a file in a backup store, the store's own.
-    public var reason: String
+    package var reason: String
 
-    public init(operation: String, path: String, code: Int32, reason: String) {
+    package init(operation: String, path: String, code: Int32, reason: String) {
         self.operation = operation
         self.path = path
         self.code = code
         self.reason = reason
     }
 
-    public var description: String {
+    package var description: String {
         "\(self.path): \(self.operation): \(self.reason)"
     }
 }

@@ -1,11 +1,11 @@
 /// A module's error that can stand for one of the disk.
-public protocol DiskFailure: Error {
+package protocol DiskFailure: Error {
     init(_ error: DiskError)
 }
 
 extension DiskFailure {
     /// Runs file operations, and throws what goes wrong as this error.
-    public static func onDisk<Value>(_ body: () throws(DiskError) -> Value) throws(Self) -> Value {
+    package static func onDisk<Value>(_ body: () throws(DiskError) -> Value) throws(Self) -> Value {
         do throws(DiskError) { return try body() } catch { throw Self(error) }
     }
 }

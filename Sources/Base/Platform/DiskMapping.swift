@@ -2,18 +2,18 @@
 /// reference, whatever became of the file's handle.
 ///
 /// It may be longer than the file, which may grow into it; what lies past the file's end must not be touched.
-@safe public final class DiskMapping: @unchecked Sendable {
+@safe package final class DiskMapping: @unchecked Sendable {
     // Safe to share: both are set once, and nothing is written through the pointer by who holds this.
     @usableFromInline let base: UnsafeRawPointer
     /// Bytes, the part past the file's end included.
-    public let count: Int
+    package let count: Int
     private let release: @Sendable (UnsafeRawPointer, Int) -> Void
     private let yield: (@Sendable (UnsafeRawPointer, Int) -> Void)?
 
     /// - Parameters:
     ///   - release: Called once, when the last reference goes.
     ///   - yield: See ``yieldMemory()``.
-    @unsafe public init(
+    @unsafe package init(
         base: UnsafeRawPointer, count: Int, release: @escaping @Sendable (UnsafeRawPointer, Int) -> Void,
         yield: (@Sendable (UnsafeRawPointer, Int) -> Void)? = nil
     ) {
@@ -25,7 +25,7 @@
 
     /// Gives back the memory in which the file was looked at so far; it comes again where it is looked at again. For who goes
     /// over a large file once.
-    public func yieldMemory() {
+    package func yieldMemory() {
         unsafe self.yield?(self.base, self.count)
     }
 
@@ -34,7 +34,7 @@
     }
 
     /// Valid while this object is.
-    @unsafe @inlinable public var bytes: UnsafeRawBufferPointer {
+    @unsafe @inlinable package var bytes: UnsafeRawBufferPointer {
         unsafe UnsafeRawBufferPointer(start: self.base, count: self.count)
     }
 }

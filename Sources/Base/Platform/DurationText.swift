@@ -65,4 +65,4 @@ package enum DurationSyntax: Sendable {
 }
 
 /// A duration as Go reads it.
-public func goDuration(_ text: String) -> Duration? { try? DurationSyntax.go.parse(text) }
+package func goDuration(_ text: String) -> Duration? { try? DurationSyntax.go.parse(text) }

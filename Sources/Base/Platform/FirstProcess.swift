@@ -5,16 +5,16 @@ internal import Glibc
 ///
 /// The kernel drops a signal to it for which it has no handler yet, and gives it every orphan. So it is a process of its own,
 /// which passes signals on and reaps, and the program is its child.
-public enum FirstProcess {
+package enum FirstProcess {
     /// Whether this process is one.
-    public static var isThisOne: Bool { getpid() == 1 }
+    package static var isThisOne: Bool { getpid() == 1 }
 
     /// Starts this program again as a child, and waits for its end. Call it before anything is opened or started.
     ///
     /// - Returns: The status to exit with: the child's; 0 where it was told to end before it had begun; 128 and the signal
     ///   where another one ended it.
     /// - Throws: ``FirstProcessError`` where there is no child. This process can go on as the program then.
-    public static func standFirst() throws(FirstProcessError) -> Int32 {
+    package static func standFirst() throws(FirstProcessError) -> Int32 {
         var status: Int32 = 0
         let code = unsafe quorate_be_first(CommandLine.unsafeArgv, environ, &status)
         guard code == 0 else {
@@ -26,10 +26,10 @@ public enum FirstProcess {
 }
 
 /// Why the first process could not start the program as its child.
-public struct FirstProcessError: Error, Hashable, CustomStringConvertible {
-    public var reason: String
+package struct FirstProcessError: Error, Hashable, CustomStringConvertible {
+    package var reason: String
 
-    public var description: String {
+    package var description: String {
         """
         as the first process of a container this program starts itself again, which failed: \(self.reason). Orphans stay \
         behind as zombies; a /proc, or an init of the container's engine, helps

@@ -1,10 +1,10 @@
 internal import Glibc
 
 /// The bytes that the file system of a path, or of the nearest directory above it that exists, has for this user.
-public func freeBytes(at path: String) -> Int64? { volumeBytes(at: path)?.free }
+package func freeBytes(at path: String) -> Int64? { volumeBytes(at: path)?.free }
 
 /// The same, and the whole size of that file system.
-public func volumeBytes(at path: String) -> (free: Int64, total: Int64)? {
+package func volumeBytes(at path: String) -> (free: Int64, total: Int64)? {
     var path = path
     while true {
         var info = statvfs()

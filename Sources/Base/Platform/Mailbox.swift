@@ -3,7 +3,7 @@ internal import Glibc
 
 /// What other threads and tasks hand to a thread that owns some state: many senders, one receiver, who takes all that is
 /// waiting at once. Sending never blocks for long and wakes the receiver only when it sleeps.
-@safe public final class Mailbox<Message: Sendable>: @unchecked Sendable {
+@safe package final class Mailbox<Message: Sendable>: @unchecked Sendable {
     // Sendable: every field but the two pointers, which never change, is only touched with `mutex` held.
     private let mutex: UnsafeMutablePointer<pthread_mutex_t>
     private let condition: UnsafeMutablePointer<pthread_cond_t>
@@ -11,7 +11,7 @@ internal import Glibc
     private var isClosed = false
     private var isAsleep = false
 
-    public init() {
+    package init() {
         unsafe self.mutex = .allocate(capacity: 1)
         unsafe self.condition = .allocate(capacity: 1)
         unsafe self.mutex.initialize(to: pthread_mutex_t())
@@ -31,7 +31,7 @@ internal import Glibc
     ///
     /// - Parameter wakes: False where more is about to come: the sender calls ``wake()`` after the last.
     @discardableResult
-    public func send(_ message: consuming Message, wakes: Bool = true) -> Bool {
+    package func send(_ message: consuming Message, wakes: Bool = true) -> Bool {
         unsafe pthread_mutex_lock(self.mutex)
         let isOpen = !self.isClosed
         if isOpen { self.waiting.append(message) }
@@ -40,7 +40,7 @@ internal import Glibc
     }
 
     /// Wakes the receiver if something waits for it.
-    public func wake() {
+    package func wake() {
         unsafe pthread_mutex_lock(self.mutex)
         self.unlock(waking: true)
     }
@@ -56,7 +56,7 @@ internal import Glibc
     /// All that is waiting, in order of arrival.
     /// - Parameter blocking: Whether to wait for at least one message. Blocks the thread: never from a task.
     /// - Returns: Nil once the mailbox is closed and empty.
-    public func receive(blocking: Bool = true) -> [Message]? {
+    package func receive(blocking: Bool = true) -> [Message]? {
         self.locked {
             if blocking { self.sleepWhileEmpty() }
             if self.waiting.isEmpty && self.isClosed { return nil }
@@ -87,7 +87,7 @@ internal import Glibc
     }
 
     /// Refuses all further messages. Those waiting are still to be taken.
-    public func close() {
+    package func close() {
         self.locked {
             self.isClosed = true
             unsafe pthread_cond_signal(self.condition)
@@ -103,7 +103,7 @@ internal import Glibc
 
 /// Runs `body` on a thread of its own, detached, for work that blocks or that owns state.
 /// - Parameter name: At most 15 bytes are shown by the system.
-public func startThread(named name: String, _ body: @escaping @Sendable () -> Void) {
+package func startThread(named name: String, _ body: @escaping @Sendable () -> Void) {
     let start = unsafe Unmanaged.passRetained(ThreadStart(name: name, body: body)).toOpaque()
     var thread = pthread_t()
     let code = unsafe pthread_create(

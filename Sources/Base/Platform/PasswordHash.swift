@@ -4,17 +4,17 @@ internal import CPlatform
 ///
 /// A hash takes a while on purpose: with cost 10 some 50 ms, and twice as long with each cost more. Keep it off threads that
 /// others wait for.
-public enum PasswordHash {
-    public static let costs = 4...31
-    public static let defaultCost = 10
+package enum PasswordHash {
+    package static let costs = 4...31
+    package static let defaultCost = 10
     /// Bytes of a password that bcrypt looks at.
-    public static let maximumLength = 72
+    package static let maximumLength = 72
 
     /// Hashes a password with a fresh salt.
     ///
     /// - Parameter cost: One that is not in ``costs`` is taken for ``defaultCost``, as by etcd.
     /// - Throws: ``PasswordHashError/tooLong`` where the password has more bytes than ``maximumLength``.
-    public static func make(_ password: String, cost: Int) throws(PasswordHashError) -> String {
+    package static func make(_ password: String, cost: Int) throws(PasswordHashError) -> String {
         var random = SystemRandomNumberGenerator()
         let salt = (0..<16).map { _ in UInt8.random(in: .min ... .max, using: &random) }
         return try self.make(password, cost: cost, salt: salt)
@@ -32,7 +32,7 @@ public enum PasswordHash {
 
     /// Whether the password is the one that was hashed. Of a longer one than ``maximumLength`` only so many bytes count. No
     /// password is right where the text is no bcrypt hash.
-    public static func matches(_ password: String, _ hash: String) -> Bool {
+    package static func matches(_ password: String, _ hash: String) -> Bool {
         guard let hash = Parts(hash) else { return false }
         guard let sum = try? self.sum(of: password, cost: hash.cost, salt: hash.salt) else { return false }
         // In the same time wherever they differ.
@@ -90,11 +90,11 @@ public enum PasswordHash {
 }
 
 /// Why a password has no hash. It never says the password.
-public enum PasswordHashError: Error, Hashable, CustomStringConvertible {
+package enum PasswordHashError: Error, Hashable, CustomStringConvertible {
     case tooLong
     case refused(code: Int32)
 
-    public var description: String {
+    package var description: String {
         switch self {
         // As etcd says it.
         case .tooLong: "bcrypt: password length exceeds 72 bytes"

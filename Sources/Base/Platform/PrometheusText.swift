@@ -1,19 +1,19 @@
 /// The lines of Prometheus' text format 0.0.4. Values are given as text: etcd's metrics and the controller's write numbers
 /// differently.
 /// Source: https://prometheus.io/docs/instrumenting/exposition_formats/#text-based-format
-public enum PrometheusText {
+package enum PrometheusText {
     /// What stands before the samples of a metric.
     /// - Parameter kind: `counter`, `gauge` or `histogram`.
-    public static func head(_ name: String, _ kind: String, _ help: String) -> String {
+    package static func head(_ name: String, _ kind: String, _ help: String) -> String {
         "# HELP \(name) \(self.escape(help, quotes: false))\n# TYPE \(name) \(kind)\n"
     }
 
-    public static func sample(_ name: String, _ labels: [(name: String, value: String)], _ value: String) -> String {
+    package static func sample(_ name: String, _ labels: [(name: String, value: String)], _ value: String) -> String {
         "\(name)\(labels.isEmpty ? "" : "{\(self.labels(labels))}") \(value)\n"
     }
 
     /// `a="1",b="2"`.
-    public static func labels(_ labels: [(name: String, value: String)]) -> String {
+    package static func labels(_ labels: [(name: String, value: String)]) -> String {
         labels.map { "\($0.name)=\"\(self.escape($0.value, quotes: true))\"" }.joined(separator: ",")
     }
 

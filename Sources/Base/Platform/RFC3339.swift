@@ -1,13 +1,13 @@
 extension Timestamp: CustomStringConvertible {
     /// RFC 3339 in UTC with whole seconds, as Kubernetes writes times: `2026-11-22T23:02:56Z`.
-    public var description: String {
+    package var description: String {
         let date = CivilTime(secondsSinceEpoch: self.seconds)
         return "\(pad(date.year, 4))-\(pad(date.month, 2))-\(pad(date.day, 2))"
             + "T\(pad(date.hour, 2)):\(pad(date.minute, 2)):\(pad(date.second, 2))Z"
     }
 
     /// RFC 3339 in UTC with the fraction of the second, if there is one, in as few digits as hold it.
-    public var rfc3339: String {
+    package var rfc3339: String {
         let remainder = self.nanoseconds % 1_000_000_000
         let nanoseconds = remainder < 0 ? remainder + 1_000_000_000 : remainder
         guard nanoseconds != 0 else { return self.description }
@@ -19,7 +19,7 @@ extension Timestamp: CustomStringConvertible {
 
     /// Reads RFC 3339: `2026-11-22T23:02:56Z`, with an optional fraction and either `Z` or an offset such as `+01:00`.
     /// Returns nil for anything else.
-    public init?(rfc3339 text: some StringProtocol) {
+    package init?(rfc3339 text: some StringProtocol) {
         var scanner = Digits(text.utf8)
         guard let year = scanner.number(4), scanner.skip("-"), let month = scanner.number(2), scanner.skip("-"),
             let day = scanner.number(2), scanner.skip("T") || scanner.skip("t") || scanner.skip(" "),
@@ -51,17 +51,17 @@ extension Timestamp: CustomStringConvertible {
 }
 
 /// A date and a time of day with no zone, in the proleptic Gregorian calendar.
-public struct CivilTime: Sendable, Hashable {
-    public var year: Int
+package struct CivilTime: Sendable, Hashable {
+    package var year: Int
     /// 1 to 12.
-    public var month: Int
+    package var month: Int
     /// 1 to 31.
-    public var day: Int
-    public var hour: Int
-    public var minute: Int
-    public var second: Int
+    package var day: Int
+    package var hour: Int
+    package var minute: Int
+    package var second: Int
 
-    public init(year: Int, month: Int, day: Int, hour: Int = 0, minute: Int = 0, second: Int = 0) {
+    package init(year: Int, month: Int, day: Int, hour: Int = 0, minute: Int = 0, second: Int = 0) {
         self.year = year
         self.month = month
         self.day = day
@@ -71,7 +71,7 @@ public struct CivilTime: Sendable, Hashable {
     }
 
     /// The civil time, in UTC, of a number of seconds since the epoch (days-from-civil, Howard Hinnant's algorithm).
-    public init(secondsSinceEpoch: Int64) {
+    package init(secondsSinceEpoch: Int64) {
         let days = floorDivide(secondsSinceEpoch, 86_400)
         let rest = Int(secondsSinceEpoch - days * 86_400)
         let shifted = days + 719_468
@@ -88,7 +88,7 @@ public struct CivilTime: Sendable, Hashable {
     }
 
     /// Seconds since the epoch if this civil time is read as UTC.
-    public var secondsSinceEpoch: Int64 {
+    package var secondsSinceEpoch: Int64 {
         let year = Int64(self.month <= 2 ? self.year - 1 : self.year)
         let era = floorDivide(year, 400)
         let yearOfEra = year - era * 400
@@ -100,16 +100,16 @@ public struct CivilTime: Sendable, Hashable {
     }
 
     /// 0 is Sunday, as cron counts.
-    public var weekday: Int {
+    package var weekday: Int {
         let days = floorDivide(self.secondsSinceEpoch, 86_400)
         return Int((days % 7 + 11) % 7)
     }
 
-    public static func isLeap(_ year: Int) -> Bool {
+    package static func isLeap(_ year: Int) -> Bool {
         year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
     }
 
-    public static func days(inMonth month: Int, of year: Int) -> Int {
+    package static func days(inMonth month: Int, of year: Int) -> Int {
         switch month {
         case 2: self.isLeap(year) ? 29 : 28
         case 4, 6, 9, 11: 30

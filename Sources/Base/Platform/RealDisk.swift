@@ -4,10 +4,10 @@ internal import Synchronization
 
 /// The machine's own file system. New directories have mode 0700 and new files 0600, as etcd's; every descriptor is
 /// closed on exec, so that no member started from here inherits one.
-public struct RealDisk: Disk {
-    public init() {}
+package struct RealDisk: Disk {
+    package init() {}
 
-    public func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
+    package func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
         let flags: Int32 =
             switch mode {
             case .read: O_RDONLY
@@ -18,19 +18,19 @@ public struct RealDisk: Disk {
         return RealFile(path: path, descriptor: try openDescriptor(path, flags))
     }
 
-    public func rename(_ from: String, to: String) throws(DiskError) {
+    package func rename(_ from: String, to: String) throws(DiskError) {
         guard unsafe Glibc.rename(from, to) == 0 else { throw DiskError("rename", from) }
     }
 
-    public func remove(_ path: String) throws(DiskError) {
+    package func remove(_ path: String) throws(DiskError) {
         guard unsafe Glibc.remove(path) == 0 else { throw DiskError("remove", path) }
     }
 
-    public func link(_ path: String, to target: String) throws(DiskError) {
+    package func link(_ path: String, to target: String) throws(DiskError) {
         guard unsafe symlink(target, path) == 0 else { throw DiskError("symlink", path) }
     }
 
-    public func makeDirectory(_ path: String) throws(DiskError) {
+    package func makeDirectory(_ path: String) throws(DiskError) {
         if let info = try self.stat(path) {
             guard info.isDirectory else { throw DiskError("mkdir", path, code: ENOTDIR) }
             return
@@ -41,7 +41,7 @@ public struct RealDisk: Disk {
         try self.syncDirectory(parent)
     }
 
-    public func syncDirectory(_ path: String) throws(DiskError) {
+    package func syncDirectory(_ path: String) throws(DiskError) {
         let descriptor = try openDescriptor(path, O_RDONLY | O_DIRECTORY)
         let result = retryingOnInterrupt { fsync(descriptor) }
         let code = errno
@@ -49,7 +49,7 @@ public struct RealDisk: Disk {
         guard result == 0 || isUnknownToFileSystem(code) else { throw DiskError("fsync", path, code: code) }
     }
 
-    public func list(_ path: String) throws(DiskError) -> [String] {
+    package func list(_ path: String) throws(DiskError) -> [String] {
         guard let directory = unsafe opendir(path) else { throw DiskError("opendir", path) }
         defer { unsafe closedir(directory) }
         var names: [String] = []
@@ -67,7 +67,7 @@ public struct RealDisk: Disk {
         return names.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
     }
 
-    public func stat(_ path: String) throws(DiskError) -> FileInfo? {
+    package func stat(_ path: String) throws(DiskError) -> FileInfo? {
         guard let info = status(of: path) else {
             if errno == ENOENT || errno == ENOTDIR { return nil }
             throw DiskError("stat", path)
@@ -242,7 +242,7 @@ extension DiskError {
 }
 
 /// The directory a path's last name stands in.
-public func parentDirectory(of path: String) -> String {
+package func parentDirectory(of path: String) -> String {
     var bytes = Array(path.utf8)
     while bytes.count > 1 && bytes.last == UInt8(ascii: "/") { bytes.removeLast() }
     guard let slash = bytes.lastIndex(of: UInt8(ascii: "/")) else { return "." }

@@ -6,13 +6,13 @@ internal import Synchronization
 ///
 /// Rules, each the harsher reading of what Linux promises: written bytes and sizes are durable after the file's `sync`;
 /// names after `syncDirectory` of their directory (for a rename: of both); a new directory at once.
-public final class SimulatedDisk: Disk {
+package final class SimulatedDisk: Disk {
     private let state: Mutex<SimulatedDiskState>
     private let observer = Mutex<(@Sendable (SimulatedDisk) -> Void)?>(nil)
     private let mappings = Mutex(SimulatedMappings())
 
     /// - Parameter capacity: The bytes all files together may have before writes fail with `ENOSPC`.
-    public init(seed: UInt64, capacity: Int64 = .max) {
+    package init(seed: UInt64, capacity: Int64 = .max) {
         self.state = Mutex(SimulatedDiskState(seed: seed, capacity: capacity))
     }
 
@@ -21,52 +21,52 @@ public final class SimulatedDisk: Disk {
     }
 
     /// How many changing operations there have been: creations, writes, truncations, allocations, syncs, renames, removals.
-    public var operationCount: Int { self.state.withLock { $0.operationCount } }
+    package var operationCount: Int { self.state.withLock { $0.operationCount } }
 
     /// Lets the given number of changing operations happen, counted from the disk's beginning; every call after that,
     /// reads too, fails with `EIO`, as if the machine had stopped.
-    public func stop(after operation: Int) {
+    package func stop(after operation: Int) {
         self.state.withLock { $0.stopAfter = operation }
     }
 
-    public var isStopped: Bool { self.state.withLock { $0.isStopped } }
+    package var isStopped: Bool { self.state.withLock { $0.isStopped } }
 
     /// Has `body` look at a copy of the disk after each changing operation, as it would be had the machine stopped there.
-    public func observe(_ body: (@Sendable (SimulatedDisk) -> Void)?) {
+    package func observe(_ body: (@Sendable (SimulatedDisk) -> Void)?) {
         self.observer.withLock { $0 = body }
     }
 
     /// Makes one changing operation fail with an error number, and with `sticky` all that follow it too. A sync that fails
     /// drops the written bytes from what will ever be durable, while reads still see them, as Linux does.
     /// - Parameter operation: Counted from 1, from the disk's beginning.
-    public func fail(operation: Int, code: Int32 = 5, sticky: Bool = false) {
+    package func fail(operation: Int, code: Int32 = 5, sticky: Bool = false) {
         self.state.withLock { $0.fault = .init(operation: operation, code: code, sticky: sticky, onlySyncs: false) }
     }
 
     /// The same for the first sync at or after an operation, and all later syncs.
-    public func failSyncs(from operation: Int, code: Int32 = 5) {
+    package func failSyncs(from operation: Int, code: Int32 = 5) {
         self.state.withLock { $0.fault = .init(operation: operation, code: code, sticky: true, onlySyncs: true) }
     }
 
     /// Makes every `sync` of a file succeed without making anything durable: a suite that still passes then does not test
     /// durability.
-    public func ignoreSyncs() {
+    package func ignoreSyncs() {
         self.state.withLock { $0.ignoresSyncs = true }
     }
 
     /// Sets how many bytes all files together may have.
-    public func setCapacity(_ capacity: Int64) {
+    package func setCapacity(_ capacity: Int64) {
         self.state.withLock { $0.capacity = capacity }
     }
 
     /// How many bytes all files together have.
-    public var usedBytes: Int64 { self.state.withLock { $0.usedBytes } }
+    package var usedBytes: Int64 { self.state.withLock { $0.usedBytes } }
 
     /// How many operations a power cut now could lose. When there are none all crash states are the same.
-    public var unsyncedCount: Int { self.state.withLock { $0.unsynced.count } }
+    package var unsyncedCount: Int { self.state.withLock { $0.unsynced.count } }
 
     /// The disks that may be found after a power cut at this moment.
-    public func crashStates() -> [CrashState] {
+    package func crashStates() -> [CrashState] {
         self.state.withLock { state in
             CrashKind.all.map { kind in
                 CrashState(kind: kind, disk: SimulatedDisk(state.afterCrash(kind)))
@@ -75,12 +75,12 @@ public final class SimulatedDisk: Disk {
     }
 
     /// One of ``crashStates()``.
-    public func afterCrash(_ kind: CrashKind) -> SimulatedDisk {
+    package func afterCrash(_ kind: CrashKind) -> SimulatedDisk {
         SimulatedDisk(self.state.withLock { $0.afterCrash(kind) })
     }
 
     /// Changes a byte in place, durably and behind everybody's back: bit rot.
-    public func flip(_ mask: UInt8, at offset: Int, of path: String) throws(DiskError) {
+    package func flip(_ mask: UInt8, at offset: Int, of path: String) throws(DiskError) {
         try self.edit(path) { bytes in
             guard bytes.indices.contains(offset) else { return }
             bytes[offset] ^= mask
@@ -88,7 +88,7 @@ public final class SimulatedDisk: Disk {
     }
 
     /// Changes a file's bytes durably and behind everybody's back.
-    public func edit(_ path: String, _ change: (inout [UInt8]) -> Void) throws(DiskError) {
+    package func edit(_ path: String, _ change: (inout [UInt8]) -> Void) throws(DiskError) {
         let (node, bytes) = try self.locked { (state) throws(DiskError) in
             let node = try state.file(path, "edit")
             change(&state.files[node]!.current)
@@ -99,7 +99,7 @@ public final class SimulatedDisk: Disk {
     }
 
     /// The whole of a file as a reader sees it.
-    public func contents(of path: String) throws(DiskError) -> [UInt8] {
+    package func contents(of path: String) throws(DiskError) -> [UInt8] {
         try self.locked { (state) throws(DiskError) in
             let node = try state.file(path, "read")
             return state.files[node]!.current
@@ -108,36 +108,36 @@ public final class SimulatedDisk: Disk {
 
     /// What of a file, or nil, and which of a directory's names, would be there after a power cut now that lost everything
     /// unsynced.
-    public func durableContents(of path: String) -> [UInt8]? { self.state.withLock { $0.durableFile(path) } }
+    package func durableContents(of path: String) -> [UInt8]? { self.state.withLock { $0.durableFile(path) } }
 
-    public func durableNames(in directory: String) -> [String] { self.state.withLock { $0.durableNames(directory) } }
+    package func durableNames(in directory: String) -> [String] { self.state.withLock { $0.durableNames(directory) } }
 
-    public func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
+    package func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
         let (node, handle) = try self.locked { (state) throws(DiskError) in try state.open(path, mode) }
         return SimulatedFile(disk: self, path: path, node: node, handle: handle)
     }
 
-    public func rename(_ from: String, to: String) throws(DiskError) {
+    package func rename(_ from: String, to: String) throws(DiskError) {
         try self.locked { (state) throws(DiskError) in try state.rename(from, to) }
     }
 
-    public func remove(_ path: String) throws(DiskError) {
+    package func remove(_ path: String) throws(DiskError) {
         try self.locked { (state) throws(DiskError) in try state.remove(path) }
     }
 
-    public func makeDirectory(_ path: String) throws(DiskError) {
+    package func makeDirectory(_ path: String) throws(DiskError) {
         try self.locked { (state) throws(DiskError) in try state.makeDirectory(path) }
     }
 
-    public func syncDirectory(_ path: String) throws(DiskError) {
+    package func syncDirectory(_ path: String) throws(DiskError) {
         try self.locked { (state) throws(DiskError) in try state.syncDirectory(path) }
     }
 
-    public func list(_ path: String) throws(DiskError) -> [String] {
+    package func list(_ path: String) throws(DiskError) -> [String] {
         try self.locked { (state) throws(DiskError) in try state.list(path) }
     }
 
-    public func stat(_ path: String) throws(DiskError) -> FileInfo? {
+    package func stat(_ path: String) throws(DiskError) -> FileInfo? {
         try self.locked { (state) throws(DiskError) in try state.stat(path) }
     }
 
@@ -163,7 +163,7 @@ public final class SimulatedDisk: Disk {
 }
 
 /// What a power cut leaves of the operations that were not synced (the eight states of a crash-point suite).
-public enum CrashKind: Sendable, Hashable, CustomStringConvertible {
+package enum CrashKind: Sendable, Hashable, CustomStringConvertible {
     /// All of them lost.
     case nothingUnsynced
     /// All of them kept.
@@ -175,11 +175,11 @@ public enum CrashKind: Sendable, Hashable, CustomStringConvertible {
     /// Names and sizes kept, written bytes lost: new space reads as zeros.
     case metadataFirst
 
-    public static let all: [CrashKind] = [
+    package static let all: [CrashKind] = [
         .nothingUnsynced, .everything, .subset(0), .subset(1), .subset(2), .subset(3), .lastWriteTorn, .metadataFirst,
     ]
 
-    public var description: String {
+    package var description: String {
         switch self {
         case .nothingUnsynced: "nothing unsynced"
         case .everything: "everything"
@@ -191,9 +191,9 @@ public enum CrashKind: Sendable, Hashable, CustomStringConvertible {
 }
 
 /// A disk as a power cut left it.
-public struct CrashState: Sendable {
-    public let kind: CrashKind
-    public let disk: SimulatedDisk
+package struct CrashState: Sendable {
+    package let kind: CrashKind
+    package let disk: SimulatedDisk
 }
 
 /// An open file of a ``SimulatedDisk``.

@@ -1,43 +1,43 @@
 /// A moment of wall-clock time, in nanoseconds since 1970-01-01T00:00:00Z. Written as RFC 3339 in UTC.
-public struct Timestamp: Sendable, Hashable, Comparable, Codable {
+package struct Timestamp: Sendable, Hashable, Comparable, Codable {
     /// Nanoseconds since the Unix epoch; negative before it.
-    public var nanoseconds: Int64
+    package var nanoseconds: Int64
 
-    public init(nanoseconds: Int64) {
+    package init(nanoseconds: Int64) {
         self.nanoseconds = nanoseconds
     }
 
     /// - Parameter seconds: Whole seconds since the Unix epoch.
-    public init(seconds: Int64) {
+    package init(seconds: Int64) {
         self.nanoseconds = seconds &* 1_000_000_000
     }
 
     /// Whole seconds since the Unix epoch, rounded down.
-    public var seconds: Int64 {
+    package var seconds: Int64 {
         let (quotient, remainder) = self.nanoseconds.quotientAndRemainder(dividingBy: 1_000_000_000)
         return remainder < 0 ? quotient - 1 : quotient
     }
 
-    public static func < (left: Timestamp, right: Timestamp) -> Bool {
+    package static func < (left: Timestamp, right: Timestamp) -> Bool {
         left.nanoseconds < right.nanoseconds
     }
 
-    public static func + (time: Timestamp, duration: Duration) -> Timestamp {
+    package static func + (time: Timestamp, duration: Duration) -> Timestamp {
         Timestamp(nanoseconds: time.nanoseconds &+ duration.nanoseconds)
     }
 
-    public static func - (time: Timestamp, duration: Duration) -> Timestamp {
+    package static func - (time: Timestamp, duration: Duration) -> Timestamp {
         Timestamp(nanoseconds: time.nanoseconds &- duration.nanoseconds)
     }
 
-    public static func - (later: Timestamp, earlier: Timestamp) -> Duration {
+    package static func - (later: Timestamp, earlier: Timestamp) -> Duration {
         .nanoseconds(later.nanoseconds &- earlier.nanoseconds)
     }
 }
 
 extension Duration {
     /// This duration in nanoseconds, clamped to what 64 bits hold (292 years).
-    public var nanoseconds: Int64 {
+    package var nanoseconds: Int64 {
         let (seconds, attoseconds) = self.components
         let (scaled, overflow) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
         if overflow { return seconds < 0 ? .min : .max }
@@ -47,7 +47,7 @@ extension Duration {
     }
 
     /// This duration in seconds, as a fraction.
-    public var inSeconds: Double {
+    package var inSeconds: Double {
         Double(self.nanoseconds) / 1e9
     }
 }

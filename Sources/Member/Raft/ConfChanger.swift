@@ -1,15 +1,15 @@
 internal import EtcdWire
 
 /// A change of the configuration that cannot be made.
-public struct ConfChangeRefused: Error, Hashable, CustomStringConvertible {
+package struct ConfChangeRefused: Error, Hashable, CustomStringConvertible {
     /// What stands against it.
-    public var reason: String
+    package var reason: String
 
     init(_ reason: String) {
         self.reason = reason
     }
 
-    public var description: String { "the configuration stays as it is: \(self.reason)" }
+    package var description: String { "the configuration stays as it is: \(self.reason)" }
 }
 
 extension ConfChangeV2 {

@@ -9,7 +9,7 @@ extension RaftNode {
     }
 
     /// Stands for election, as after an election timeout.
-    public mutating func campaign() {
+    package mutating func campaign() {
         self.start(self.configuration.preVote ? .preElection : .election)
     }
 
@@ -121,7 +121,7 @@ extension RaftNode {
 
     /// Hands the leadership to a voter, once it has the whole log (thesis, 3.10). Proposals are dropped meanwhile. Given up
     /// after an election timeout. A follower asks its leader.
-    public mutating func transferLeadership(to id: UInt64) {
+    package mutating func transferLeadership(to id: UInt64) {
         // Neither a leader nor a follower refuses this.
         self.receiveOwn(RaftMessage(.transferLeader, from: id))
     }
@@ -141,7 +141,7 @@ extension RaftNode {
 
     /// Makes a follower not know its leader, so that it votes for another without waiting for the lease to end. For a driver
     /// that knows the leader to be gone.
-    public mutating func forgetLeader() {
+    package mutating func forgetLeader() {
         guard self.role == .follower, self.configuration.readOnly == .safe else { return }
         self.leader = 0
     }

@@ -1,9 +1,9 @@
-public import EtcdWire
+package import EtcdWire
 
 extension RaftNode {
     /// Makes a change that has been committed, when its entry is applied. One that was found void is left out.
     @discardableResult
-    public mutating func applyConfChange(_ change: ConfChange) throws(ConfChangeRefused) -> ConfState {
+    package mutating func applyConfChange(_ change: ConfChange) throws(ConfChangeRefused) -> ConfState {
         try self.applyConfChange(ConfChangeV2(change))
     }
 
@@ -11,14 +11,14 @@ extension RaftNode {
     ///
     /// - Throws: When the change cannot be made, which a leader does not let happen unless it does not validate.
     @discardableResult
-    public mutating func applyConfChange(_ change: ConfChangeV2) throws(ConfChangeRefused) -> ConfState {
+    package mutating func applyConfChange(_ change: ConfChangeV2) throws(ConfChangeRefused) -> ConfState {
         let tracker = try ConfChanger(tracker: self.tracker, lastIndex: self.log.lastIndex).applying(change)
         self.switchTo(tracker)
         return self.tracker.configuration
     }
 
     /// Whether a change could be made to the configuration as it is now.
-    public func check(_ change: ConfChange) throws(ConfChangeRefused) {
+    package func check(_ change: ConfChange) throws(ConfChangeRefused) {
         try self.check(ConfChangeV2(change))
     }
 
@@ -60,7 +60,7 @@ extension RaftNode {
     }
 
     /// A peer to which a message could not be sent: it is probed before more is sent ahead.
-    public mutating func reportUnreachable(_ id: UInt64) {
+    package mutating func reportUnreachable(_ id: UInt64) {
         guard self.role == .leader, let position = self.tracker.position(id) else { return }
         if self.tracker.members[position].state == .replicate { self.tracker.members[position].becomeProbe() }
     }
@@ -75,7 +75,7 @@ extension RaftNode {
     }
 
     /// How the sending of a snapshot ended. Must be called for each.
-    public mutating func reportSnapshot(_ id: UInt64, succeeded: Bool) {
+    package mutating func reportSnapshot(_ id: UInt64, succeeded: Bool) {
         guard self.role == .leader, let position = self.tracker.position(id),
             self.tracker.members[position].state == .snapshot
         else { return }

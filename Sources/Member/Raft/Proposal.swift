@@ -1,27 +1,27 @@
-public import EtcdWire
+package import EtcdWire
 
 extension RaftNode {
     /// Proposes an entry. Whether it is committed shows only when it is applied: a proposal may be lost, and a follower's
     /// may come twice if it is repeated.
     ///
     /// - Throws: When the proposal is dropped at once.
-    public mutating func propose(_ data: [UInt8]) throws(RaftRefusal) {
+    package mutating func propose(_ data: [UInt8]) throws(RaftRefusal) {
         try self.propose([RaftEntry(term: 0, index: 0, data: data)], from: self.id)
     }
 
     /// Proposes several entries, all or none of which are taken: one message carries them to each follower.
-    public mutating func propose(_ batch: [[UInt8]]) throws(RaftRefusal) {
+    package mutating func propose(_ batch: [[UInt8]]) throws(RaftRefusal) {
         guard !batch.isEmpty else { return }
         try self.propose(ArraySlice(batch.map { RaftEntry(term: 0, index: 0, data: $0) }), from: self.id)
     }
 
     /// Proposes a change of one member. One at a time: another one before it is applied becomes an empty entry.
-    public mutating func proposeConfChange(_ change: ConfChange) throws(RaftRefusal) {
+    package mutating func proposeConfChange(_ change: ConfChange) throws(RaftRefusal) {
         try self.propose([RaftEntry(kind: .confChange, term: 0, index: 0, data: change.encoded())], from: self.id)
     }
 
     /// Proposes several changes at once; without any, to leave a joint configuration.
-    public mutating func proposeConfChange(_ change: ConfChangeV2) throws(RaftRefusal) {
+    package mutating func proposeConfChange(_ change: ConfChangeV2) throws(RaftRefusal) {
         try self.propose([RaftEntry(kind: .confChangeV2, term: 0, index: 0, data: change.encoded())], from: self.id)
     }
 

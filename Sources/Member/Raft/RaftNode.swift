@@ -1,4 +1,4 @@
-public import EtcdWire
+package import EtcdWire
 
 /// One member's part in the consensus of a cluster, with the behaviour of etcd's own.
 ///
@@ -15,26 +15,26 @@ public import EtcdWire
 /// majority a candidate, a candidate with a majority the leader of its term. A higher term makes anyone a follower.
 ///
 /// Ongaro, "Consensus: Bridging Theory and Practice" (2014), called the thesis here.
-public struct RaftNode {
+package struct RaftNode {
     /// The id of the storage that appends; messages to it are to be carried out in order.
-    public static let appendStorage = UInt64.max
+    package static let appendStorage = UInt64.max
     /// The id of the storage that applies.
-    public static let applyStorage = UInt64.max - 1
+    package static let applyStorage = UInt64.max - 1
     /// No term and no index goes beyond: counting up from one that a stranger claims cannot overflow.
     static let highest: UInt64 = 1 << 62
 
-    public let configuration: Configuration
+    package let configuration: Configuration
     var log: RaftLog
     var tracker: Tracker
-    public internal(set) var term: UInt64 = 0
+    package internal(set) var term: UInt64 = 0
     /// Who has this member's vote in the term; 0 for no one.
-    public internal(set) var vote: UInt64 = 0
+    package internal(set) var vote: UInt64 = 0
     /// Who leads, as far as is known; 0 for no one.
-    public internal(set) var leader: UInt64 = 0
-    public internal(set) var role = RaftStatus.Role.follower
+    package internal(set) var leader: UInt64 = 0
+    package internal(set) var role = RaftStatus.Role.follower
     /// To whom the leader is handing over; 0 for no one.
-    public internal(set) var leadTransferee: UInt64 = 0
-    public internal(set) var elections = ElectionHistory()
+    package internal(set) var leadTransferee: UInt64 = 0
+    package internal(set) var elections = ElectionHistory()
 
     /// May be sent at once.
     var messages: [RaftMessage] = []
@@ -64,7 +64,7 @@ public struct RaftNode {
     /// Starts a member from what its storage holds.
     ///
     /// - Throws: When what is stored cannot be: the disk is damaged, or is not the member's own.
-    public init(configuration: Configuration, storage: any RaftStorage) throws(RaftRefusal) {
+    package init(configuration: Configuration, storage: any RaftStorage) throws(RaftRefusal) {
         configuration.check()
         let applying = configuration.maxCommittedBytesPerReady
         self.configuration = configuration
@@ -94,7 +94,7 @@ public struct RaftNode {
 
     /// Begins the log of a new cluster: an added member for each of its first ones, committed from the start. Every member
     /// of the cluster must begin with the same.
-    public mutating func bootstrap(_ members: [ConfChange]) throws(ConfChangeRefused) {
+    package mutating func bootstrap(_ members: [ConfChange]) throws(ConfChangeRefused) {
         precondition(self.log.lastIndex == 0 && !members.isEmpty, "a log that holds something cannot be begun")
         self.lastHardState = HardState()
         self.becomeFollower(term: 1, leader: 0)
@@ -113,15 +113,15 @@ public struct RaftNode {
         id == Self.appendStorage || id == Self.applyStorage
     }
 
-    public var id: UInt64 { self.configuration.id }
+    package var id: UInt64 { self.configuration.id }
     /// The last entry known to be committed.
-    public var committed: UInt64 { self.log.committed }
+    package var committed: UInt64 { self.log.committed }
     /// The last entry known to be applied.
-    public var applied: UInt64 { self.log.applied }
-    public var lastIndex: UInt64 { self.log.lastIndex }
+    package var applied: UInt64 { self.log.applied }
+    package var lastIndex: UInt64 { self.log.lastIndex }
     /// The term of an entry of the log, or of the snapshot before it; nil if there is none.
-    public func term(at index: UInt64) -> UInt64? { self.log.term(at: index) }
-    public var confState: ConfState { self.tracker.configuration }
+    package func term(at index: UInt64) -> UInt64? { self.log.term(at: index) }
+    package var confState: ConfState { self.tracker.configuration }
 
     // MARK: Roles
 
@@ -191,7 +191,7 @@ public struct RaftNode {
     // MARK: Time
 
     /// Lets one unit of time go by.
-    public mutating func tick() {
+    package mutating func tick() {
         self.electionElapsed += 1
         if self.role == .leader { self.tickLeader() } else { self.tickElection() }
     }

@@ -1,12 +1,12 @@
 /// Why a member did not take a proposal or a message. Nothing has changed by it.
-public struct RaftRefusal: Error, Hashable, CustomStringConvertible {
-    public var reason: Reason
+package struct RaftRefusal: Error, Hashable, CustomStringConvertible {
+    package var reason: Reason
 
-    public init(_ reason: Reason) {
+    package init(_ reason: Reason) {
         self.reason = reason
     }
 
-    public var description: String {
+    package var description: String {
         switch self.reason {
         case .noLeader: "proposal dropped: no leader is known; try again after an election"
         case .forwardingDisabled: "proposal dropped: this member does not lead, and forwards no proposals"
@@ -22,7 +22,7 @@ public struct RaftRefusal: Error, Hashable, CustomStringConvertible {
     }
 
     /// Whether the same proposal may be taken later.
-    public var isTransient: Bool {
+    package var isTransient: Bool {
         switch self.reason {
         case .noLeader, .transferring, .tooMuchUncommitted: true
         default: false
@@ -30,7 +30,7 @@ public struct RaftRefusal: Error, Hashable, CustomStringConvertible {
     }
 
     /// Why, in a word.
-    public enum Reason: Sendable, Hashable {
+    package enum Reason: Sendable, Hashable {
         case noLeader, forwardingDisabled, transferring, tooMuchUncommitted, removed
         case localMessage, unknownPeer
         /// The leader has had an answer for an entry, `commit`, that is not in the log any more.

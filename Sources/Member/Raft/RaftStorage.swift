@@ -1,7 +1,7 @@
-public import EtcdWire
+package import EtcdWire
 
 /// What a member reads back of what it has stored. The driver writes it, following ``Ready``; the member only reads.
-public protocol RaftStorage: AnyObject {
+package protocol RaftStorage: AnyObject {
     /// What was stored before the member started. The configuration is that of the snapshot, or of what has been applied.
     var initialState: (hardState: HardState, confState: ConfState) { get }
     /// The first entry that is still there: one after the snapshot's.

@@ -2,11 +2,11 @@ internal import EtcdWire
 
 /// An answer to ``RaftNode/readIndex(context:)``: what was committed when the read came. Once that is applied, the read sees
 /// everything that was acknowledged before it.
-public struct ReadState: Sendable, Hashable {
-    public var index: UInt64
-    public var context: [UInt8]
+package struct ReadState: Sendable, Hashable {
+    package var index: UInt64
+    package var context: [UInt8]
 
-    public init(index: UInt64, context: [UInt8]) {
+    package init(index: UInt64, context: [UInt8]) {
         self.index = index
         self.context = context
     }
@@ -66,7 +66,7 @@ struct ReadQueue: Sendable, Hashable {
 extension RaftNode {
     /// Asks for the index that a linearizable read has to wait for: it comes as a ``ReadState`` with this context, or, if
     /// messages are lost or leaders change, never. The context must be another for each try.
-    public mutating func readIndex(context: [UInt8]) {
+    package mutating func readIndex(context: [UInt8]) {
         var request = RaftMessage(.readIndex)
         request.entries = [RaftEntry(term: 0, index: 0, data: context)]
         self.receiveOwn(request)

@@ -1,13 +1,13 @@
-public import EtcdWire
+package import EtcdWire
 
 /// Who leads, and what this member is. Not to be stored.
-public struct SoftState: Sendable, Hashable {
-    public var leader: UInt64 = 0
-    public var role = RaftStatus.Role.follower
+package struct SoftState: Sendable, Hashable {
+    package var leader: UInt64 = 0
+    package var role = RaftStatus.Role.follower
 
-    public init() {}
+    package init() {}
 
-    public init(leader: UInt64, role: RaftStatus.Role) {
+    package init(leader: UInt64, role: RaftStatus.Role) {
         self.leader = leader
         self.role = role
     }
@@ -23,25 +23,25 @@ public struct SoftState: Sendable, Hashable {
 /// With `asyncStorageWrites`, 2 to 5 are in `storageAppend` and `storageApply`, which have responses. Messages to the same
 /// storage are carried out in order, the two side by side. When one is done, and if it has responses durable, each response
 /// is sent to its member, or handed to ``RaftNode/deliver(_:)`` if that is this one.
-public struct Ready: Sendable {
+package struct Ready: Sendable {
     /// Nil when it is as before.
-    public var softState: SoftState?
+    package var softState: SoftState?
     /// To be stored; nil when it is as before.
-    public var hardState: HardState?
-    public var readStates: [ReadState] = []
+    package var hardState: HardState?
+    package var readStates: [ReadState] = []
     /// To be stored. They take the place of all that the log holds from the first one's index on.
-    public var entries: ArraySlice<RaftEntry> = []
+    package var entries: ArraySlice<RaftEntry> = []
     /// To be stored, and taken as the state, before anything else.
-    public var snapshot: RaftSnapshot?
-    public var committedEntries: ArraySlice<RaftEntry> = []
-    public var messages: [RaftMessage] = []
-    public var messagesAfterAppend: [RaftMessage] = []
+    package var snapshot: RaftSnapshot?
+    package var committedEntries: ArraySlice<RaftEntry> = []
+    package var messages: [RaftMessage] = []
+    package var messagesAfterAppend: [RaftMessage] = []
     /// Whether what is stored must be durable before anything rests on it. A commit index alone need not be.
-    public var mustSync = false
+    package var mustSync = false
     /// What to store, with asynchronous writes: `entries`, `snapshot`, and, unless its term is 0, a hard state.
-    public var storageAppend: RaftMessage?
+    package var storageAppend: RaftMessage?
     /// What to apply, with asynchronous writes: `entries`.
-    public var storageApply: RaftMessage?
+    package var storageApply: RaftMessage?
 }
 
 extension RaftNode {
@@ -53,7 +53,7 @@ extension RaftNode {
     private var appliesUnstable: Bool { !self.configuration.asyncStorageWrites }
 
     /// Whether there is something to do.
-    public var hasReady: Bool {
+    package var hasReady: Bool {
         !self.messages.isEmpty || !self.messagesAfterAppend.isEmpty || self.log.unstable.hasNextEntries
             || self.log.hasNextCommitted(unstable: self.appliesUnstable) || !self.readStates.isEmpty
             || self.softState != self.lastSoftState || self.hardState != self.lastHardState
@@ -61,7 +61,7 @@ extension RaftNode {
     }
 
     /// What is to be done now. It is handed out once, and the driver must do it.
-    public mutating func ready() -> Ready {
+    package mutating func ready() -> Ready {
         precondition(!self.awaitsAdvance, "ready() again before advance()")
         var ready = Ready()
         let (softState, hardState) = (self.softState, self.hardState)
@@ -96,7 +96,7 @@ extension RaftNode {
     }
 
     /// Says that everything of the last ``ready()`` has been done.
-    public mutating func advance() {
+    package mutating func advance() {
         precondition(self.awaitsAdvance, "advance() without ready(), or with asynchronous writes")
         self.awaitsAdvance = false
         var steps: [RaftMessage] = []

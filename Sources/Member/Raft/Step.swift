@@ -1,17 +1,17 @@
-public import EtcdWire
+package import EtcdWire
 
 extension RaftNode {
     /// Takes a message that came over the network. A message that is out of date does nothing.
     ///
     /// - Throws: What is not to be taken from a peer, and a forwarded proposal that is dropped.
-    public mutating func step(_ message: RaftMessage) throws(RaftRefusal) {
+    package mutating func step(_ message: RaftMessage) throws(RaftRefusal) {
         try self.admit(message)
         try self.receive(message)
     }
 
     /// Takes a response of the storage to this member, from a ``RaftMessage/Kind/storageAppend`` or
     /// ``RaftMessage/Kind/storageApply`` that has been carried out.
-    public mutating func deliver(_ response: RaftMessage) {
+    package mutating func deliver(_ response: RaftMessage) {
         precondition(response.to == self.id, "a response to \(response.to) is to be sent, not delivered here")
         switch response.kind {
         case .storageAppendResponse, .storageApplyResponse, .appendResponse, .voteResponse, .preVoteResponse: break

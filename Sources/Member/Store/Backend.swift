@@ -3,7 +3,7 @@
 /// Whoever owns the backend decides when what was put is made durable, and only between two entries: a store that failed in
 /// the middle of one must not be committed. Every error is one of damage or of the disk (``StoreError/isFatal``); after it
 /// the owner stops.
-public protocol Backend: AnyObject {
+package protocol Backend: AnyObject {
     /// A key's value, or nil where there is none.
     func value(_ key: [UInt8], in bucket: Bucket) throws(StoreError) -> [UInt8]?
 
@@ -21,7 +21,7 @@ public protocol Backend: AnyObject {
 }
 
 /// etcd's buckets that a store reads and writes. `rawValue` is the name in the file.
-public enum Bucket: String, Sendable, Hashable, CaseIterable {
+package enum Bucket: String, Sendable, Hashable, CaseIterable {
     /// Every change that is not compacted: 17 bytes of revision (18 for a deletion) to a `KeyValue`.
     case key
     /// Consistent index, term, configuration, and how far compactions went.

@@ -1,17 +1,17 @@
-public import EtcdFiles
+package import EtcdFiles
 
 /// A backend in a bbolt file, as etcd's own. Changes pile up in one transaction, which reads what it has changed itself,
 /// until whoever owns the store commits it.
-public final class BoltBackend: Backend {
+package final class BoltBackend: Backend {
     private let database: BoltDatabase
     private var transaction: BoltWriteTransaction
     /// Those of the transaction, by their place.
     private var buckets: [BoltWriteBucket] = []
     /// What was put or removed since the last commit: how many rows, and their bytes.
-    public private(set) var changes = 0
-    public private(set) var changedBytes = 0
+    package private(set) var changes = 0
+    package private(set) var changedBytes = 0
     /// Bytes of all rows that were committed since the backend was opened.
-    public private(set) var committedBytes = 0
+    package private(set) var committedBytes = 0
 
     /// Set while the file is copied.
     var changed: ChangedKeys?
@@ -21,14 +21,14 @@ public final class BoltBackend: Backend {
     private static let rowFill = 0.9
 
     /// Makes the buckets that are missing.
-    public init(_ database: BoltDatabase) throws(StoreError) {
+    package init(_ database: BoltDatabase) throws(StoreError) {
         self.database = database
         do throws(BoltError) { self.transaction = try database.begin() } catch { throw .fatal(error.description) }
         try self.openBuckets()
     }
 
     /// The last log entry that a database holds; 0 for none.
-    public static func appliedIndex(of database: BoltDatabase) throws(StoreError) -> UInt64 {
+    package static func appliedIndex(of database: BoltDatabase) throws(StoreError) -> UInt64 {
         do throws(BoltError) {
             let snapshot = try database.snapshot()
             defer { snapshot.close() }
@@ -52,7 +52,7 @@ public final class BoltBackend: Backend {
     }
 
     /// Commits all changes, together or not at all. They are durable on return, unless the database defers its syncs.
-    public func commit() throws(StoreError) {
+    package func commit() throws(StoreError) {
         do throws(BoltError) {
             try self.transaction.commit()
             self.transaction = try self.database.begin()
@@ -85,9 +85,9 @@ public final class BoltBackend: Backend {
     package func yieldMemory() { self.database.yieldMemory() }
 
     /// See ``BoltDatabase/beginSync()``.
-    public func beginSync() -> BoltSync? { self.database.beginSync() }
-    public func endSync() { self.database.endSync() }
-    public var needsSync: Bool { self.database.needsSync }
+    package func beginSync() -> BoltSync? { self.database.beginSync() }
+    package func endSync() { self.database.endSync() }
+    package var needsSync: Bool { self.database.needsSync }
 
     /// Commits, and says what of that a copy is to be given.
     func step(_ copy: BoltCopy?) throws(StoreError) -> DefragmentationStep {
@@ -127,27 +127,27 @@ public final class BoltBackend: Backend {
     }
 
     /// What was committed last, to be read while the store goes on.
-    public func snapshot() throws(StoreError) -> BoltReadTransaction {
+    package func snapshot() throws(StoreError) -> BoltReadTransaction {
         do throws(BoltError) { return try self.database.snapshot() } catch { throw .fatal(error.description) }
     }
 
     /// Bytes of the file's pages, as last committed; of them, those in use.
-    public var sizeBytes: Int64 { self.database.sizeBytes }
-    public var inUseBytes: Int64 { self.database.inUseBytes }
+    package var sizeBytes: Int64 { self.database.sizeBytes }
+    package var inUseBytes: Int64 { self.database.inUseBytes }
 
     /// Forgets what was not committed, and closes the file; see ``BoltDatabase/close(isReplaced:)``.
-    public func close(isReplaced: Bool = false) throws(StoreError) {
+    package func close(isReplaced: Bool = false) throws(StoreError) {
         if self.transaction.isOpen { self.transaction.rollback() }
         do throws(BoltError) { try self.database.close(isReplaced: isReplaced) } catch { throw .fatal(error.description) }
     }
 
-    public func value(_ key: [UInt8], in bucket: Bucket) throws(StoreError) -> [UInt8]? {
+    package func value(_ key: [UInt8], in bucket: Bucket) throws(StoreError) -> [UInt8]? {
         do throws(BoltError) { return try self.buckets[bucket.place].value(key) } catch {
             throw .fatal(error.description)
         }
     }
 
-    public func forEach(
+    package func forEach(
         in bucket: Bucket, from start: [UInt8], to end: [UInt8]?,
         _ body: (_ key: RawSpan, _ value: RawSpan) throws(StoreError) -> Bool
     ) throws(StoreError) {
@@ -167,12 +167,12 @@ public final class BoltBackend: Backend {
         if let failure { throw failure }
     }
 
-    public func put(_ key: [UInt8], _ value: [UInt8], in bucket: Bucket) throws(StoreError) {
+    package func put(_ key: [UInt8], _ value: [UInt8], in bucket: Bucket) throws(StoreError) {
         self.note(key, key.count + value.count, in: bucket)
         do throws(BoltError) { try self.buckets[bucket.place].put(key, value) } catch { throw .fatal(error.description) }
     }
 
-    public func remove(_ key: [UInt8], in bucket: Bucket) throws(StoreError) {
+    package func remove(_ key: [UInt8], in bucket: Bucket) throws(StoreError) {
         self.note(key, key.count, in: bucket)
         do throws(BoltError) { try self.buckets[bucket.place].remove(key) } catch { throw .fatal(error.description) }
     }

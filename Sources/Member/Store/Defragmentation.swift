@@ -1,15 +1,15 @@
-public import EtcdFiles
+package import EtcdFiles
 
 /// Work for another thread while the store goes on: a copy of its database without free pages, or what such a copy lacks.
 /// etcd stops a member for as long as the whole of it takes.
-public struct DefragmentationStep: Sendable {
+package struct DefragmentationStep: Sendable {
     let step: BoltCopyStep
     /// Bytes that the copy needs, and the log meanwhile.
     let neededBytes: Int64
 
     /// - Parameter freeBytes: What the disk has left; nil where that is not known.
     /// - Throws: When the disk failed or has no room, or the database was closed. Then no copy is left.
-    public func run(freeBytes: Int64? = nil) throws(StoreError) -> BoltCopy {
+    package func run(freeBytes: Int64? = nil) throws(StoreError) -> BoltCopy {
         // A disk filled by the copy would end the member at the next write of its log.
         if self.step.isFirst, let freeBytes, freeBytes < self.neededBytes {
             throw .notDefragmented(
@@ -41,26 +41,26 @@ extension BoltBackend {
     /// Commits, and begins to rewrite the file without its free pages.
     ///
     /// - Returns: What another thread is to do; then ``continueDefragmentation(_:)`` is called.
-    public func beginDefragmentation() throws(StoreError) -> DefragmentationStep {
+    package func beginDefragmentation() throws(StoreError) -> DefragmentationStep {
         try self.step(nil)
     }
 
     /// - Returns: What is to be done next; nil when the copy has taken the file's place.
-    public func continueDefragmentation(_ copy: BoltCopy) throws(StoreError) -> DefragmentationStep? {
+    package func continueDefragmentation(_ copy: BoltCopy) throws(StoreError) -> DefragmentationStep? {
         guard let changed = self.changed, changed.isShort else { return try self.step(copy) }
         try self.replace(with: copy, changed.names)
         return nil
     }
 
     /// Whether what is changed is noted for a copy.
-    public var isDefragmenting: Bool { self.changed != nil }
+    package var isDefragmenting: Bool { self.changed != nil }
 
-    public func endDefragmentation() { self.changed = nil }
+    package func endDefragmentation() { self.changed = nil }
 }
 
 extension StoreError {
     /// The database goes on as it was.
-    public static func notDefragmented(_ why: some CustomStringConvertible) -> StoreError {
+    package static func notDefragmented(_ why: some CustomStringConvertible) -> StoreError {
         StoreError(code: 14, message: "the database was not defragmented, and goes on as it was: \(why)")
     }
 }

@@ -1,5 +1,5 @@
-public import EtcdFiles
-public import EtcdWire
+package import EtcdFiles
+package import EtcdWire
 internal import Platform
 
 /// What the hash of a store's keys depends on besides their rows, as it was at one time. With a snapshot of the database of
@@ -9,7 +9,7 @@ internal import Platform
 /// that a compaction drops do not count, whether or not they are gone by now. Of the rows that a compaction reached, only
 /// those count that a compaction at the hashed revision would leave; and a tombstone of the compacted revision never does,
 /// because older versions do not keep it.
-public struct KeyHasher: Sendable {
+package struct KeyHasher: Sendable {
     typealias Visit = (_ key: RawSpan, _ value: RawSpan) throws(StoreError) -> Bool
 
     let header: ResponseHeader
@@ -19,7 +19,7 @@ public struct KeyHasher: Sendable {
     let revision: Int64
 
     /// - Parameter snapshot: Of the database, with all that the store had applied.
-    public func hash(_ snapshot: BoltReadTransaction) throws(StoreError) -> HashKVResponse {
+    package func hash(_ snapshot: BoltReadTransaction) throws(StoreError) -> HashKVResponse {
         try self.hash { (end, visit) throws(StoreError) in
             var failure: StoreError?
             do throws(BoltError) {

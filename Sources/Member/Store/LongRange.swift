@@ -1,11 +1,11 @@
-public import EtcdFiles
-public import EtcdWire
+package import EtcdFiles
+package import EtcdWire
 internal import Platform
 
 /// A range of many keys whose rows any thread can read from a snapshot of the database while the store goes on. A row never
 /// changes, and is what the answer holds: its bytes are copied as they are.
-public struct LongRange: Sendable {
-    public var header: ResponseHeader
+package struct LongRange: Sendable {
+    package var header: ResponseHeader
     let request: RangeRequest
     let selection: Store.Selection
     /// The snapshot has the rows up to this revision.
@@ -17,13 +17,13 @@ public struct LongRange: Sendable {
     static let minimum = 4
 
     /// Whether ``reader(of:)`` takes less time than waking another thread for it.
-    public var isQuickToFind: Bool { self.selection.found.count <= 64 && !self.request.rearranges }
+    package var isQuickToFind: Bool { self.selection.found.count <= 64 && !self.request.rearranges }
 
     /// Finds the rows, and filters and sorts them.
     ///
     /// - Parameter snapshot: Taken when the range was. The reader keeps it.
     /// - Parameter pause: Called after every few hundred rows that were found.
-    public func reader(of snapshot: BoltReadTransaction, pause: () -> Void = {}) throws(StoreError) -> LongRangeReader {
+    package func reader(of snapshot: BoltReadTransaction, pause: () -> Void = {}) throws(StoreError) -> LongRangeReader {
         let (rows, more) = try self.rows(in: snapshot, pause)
         return LongRangeReader(
             head: RangeResponse(header: self.header).encoded(), rows: rows,
@@ -72,7 +72,7 @@ public struct LongRange: Sendable {
     }
 
     /// The answer as a client would decode it.
-    public func response(from snapshot: BoltReadTransaction) throws -> RangeResponse {
+    package func response(from snapshot: BoltReadTransaction) throws -> RangeResponse {
         var reader = try self.reader(of: snapshot)
         return try RangeResponse(decoding: reader.take(reader.left))
     }
@@ -139,7 +139,7 @@ public struct LongRange: Sendable {
 
 extension Store {
     /// What a range comes to.
-    public enum RangeAnswer: Sendable {
+    package enum RangeAnswer: Sendable {
         case response(RangeResponse)
         case long(LongRange)
     }
@@ -147,7 +147,7 @@ extension Store {
     /// Answers a range, or says which rows it has where they are many.
     ///
     /// - Parameter committed: The revision up to which a snapshot of the database has all rows.
-    public func range(_ request: RangeRequest, committed: Int64) throws(StoreError) -> RangeAnswer {
+    package func range(_ request: RangeRequest, committed: Int64) throws(StoreError) -> RangeAnswer {
         guard !request.key.isEmpty else { throw .emptyKey }
         let selection = try self.select(request)
         guard selection.found.count >= LongRange.minimum else {

@@ -1,6 +1,6 @@
 internal import EtcdFiles
 internal import EtcdWire
-public import Platform
+package import Platform
 
 /// The rows of a long range, where they lie.
 struct RangeRows: Sendable {
@@ -42,15 +42,15 @@ struct RangeRows: Sendable {
 }
 
 /// The encoded `RangeResponse` of a long range. The database may use the pages of its snapshot again once it has gone away.
-public struct LongRangeReader: ByteSource {
+package struct LongRangeReader: ByteSource {
     private let head: [UInt8]
     private let rows: RangeRows
     private let tail: [UInt8]
     /// Bytes that precede some of the rows, in order, and how many of those rows have gone out.
     private let separators: [(row: Int, bytes: [UInt8])]
     private var separator = 0
-    public let heldBytes: Int
-    public private(set) var left: Int
+    package let heldBytes: Int
+    package private(set) var left: Int
     /// The row that goes out next: -1 for the head, and the tail after the last. And how much of it has gone out.
     private var next = -1
     private var taken = 0
@@ -72,7 +72,7 @@ public struct LongRangeReader: ByteSource {
         self.separator < self.separators.count && self.separators[self.separator].row == self.next
     }
 
-    public mutating func fill(_ part: inout OutputRawSpan) throws(StoreError) {
+    package mutating func fill(_ part: inout OutputRawSpan) throws(StoreError) {
         self.left -= part.freeCapacity
         while true {
             let before = part.byteCount

@@ -1,21 +1,21 @@
-public import EtcdFiles
-public import EtcdWire
-public import Platform
+package import EtcdFiles
+package import EtcdWire
+package import Platform
 
 /// The response to a transaction whose long ranges any thread can read from a snapshot of the database; see ``LongRange``.
-public struct LongTxn: Sendable {
+package struct LongTxn: Sendable {
     /// Has an empty response in place of each long range.
     let response: TxnResponse
     /// One for each range of the response, in depth-first order.
     let ranges: [LongRange?]
 
     /// Whether ``reader(of:pause:)`` takes less time than waking another thread for it.
-    public var isQuickToFind: Bool {
+    package var isQuickToFind: Bool {
         self.ranges.count <= 4 && self.ranges.allSatisfy { $0?.isQuickToFind ?? true }
     }
 
     /// Finds the rows of all ranges; see ``LongRange/reader(of:pause:)``.
-    public func reader(of snapshot: BoltReadTransaction, pause: () -> Void = {}) throws(StoreError) -> LongTxnReader {
+    package func reader(of snapshot: BoltReadTransaction, pause: () -> Void = {}) throws(StoreError) -> LongTxnReader {
         var readers: [LongRangeReader?] = []
         for range in self.ranges { readers.append(try range?.reader(of: snapshot, pause: pause)) }
         var remaining = readers[...]
@@ -23,7 +23,7 @@ public struct LongTxn: Sendable {
     }
 
     /// The response as a client would decode it.
-    public func response(from snapshot: BoltReadTransaction) throws -> TxnResponse {
+    package func response(from snapshot: BoltReadTransaction) throws -> TxnResponse {
         var reader = try self.reader(of: snapshot)
         return try TxnResponse(decoding: reader.take(reader.left))
     }
@@ -56,11 +56,11 @@ public struct LongTxn: Sendable {
 }
 
 /// The encoded `TxnResponse` of a ``LongTxn``.
-public struct LongTxnReader: ByteSource {
+package struct LongTxnReader: ByteSource {
     /// In reverse order, so that each is released when it has been read.
     private var pieces: [any ByteSource]
-    public let heldBytes: Int
-    public private(set) var left: Int
+    package let heldBytes: Int
+    package private(set) var left: Int
 
     init(_ pieces: [any ByteSource]) {
         self.pieces = pieces.filter { $0.left > 0 }.reversed()
@@ -68,7 +68,7 @@ public struct LongTxnReader: ByteSource {
         self.left = pieces.reduce(0) { $0 + $1.left }
     }
 
-    public mutating func fill(_ part: inout OutputRawSpan) throws {
+    package mutating func fill(_ part: inout OutputRawSpan) throws {
         self.left -= part.freeCapacity
         unsafe try part.withUnsafeMutableBytes { memory, filled in
             while filled < memory.count {

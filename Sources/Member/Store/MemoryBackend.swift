@@ -1,8 +1,8 @@
 /// A backend in memory, for simulations and tests. A copy costs little: the two share what neither has changed since.
-public final class MemoryBackend: Backend {
+package final class MemoryBackend: Backend {
     private var buckets: [SortedMap<Key, [UInt8]>]
 
-    public init() {
+    package init() {
         self.buckets = Bucket.allCases.map { _ in SortedMap() }
     }
 
@@ -11,15 +11,15 @@ public final class MemoryBackend: Backend {
     }
 
     /// Another backend with the same rows.
-    public func copy() -> MemoryBackend {
+    package func copy() -> MemoryBackend {
         MemoryBackend(self.buckets)
     }
 
-    public func value(_ key: [UInt8], in bucket: Bucket) throws(StoreError) -> [UInt8]? {
+    package func value(_ key: [UInt8], in bucket: Bucket) throws(StoreError) -> [UInt8]? {
         self.buckets[bucket.place][Key(key)]
     }
 
-    public func forEach(
+    package func forEach(
         in bucket: Bucket, from start: [UInt8], to end: [UInt8]?,
         _ body: (_ key: RawSpan, _ value: RawSpan) throws(StoreError) -> Bool
     ) throws(StoreError) {
@@ -37,18 +37,18 @@ public final class MemoryBackend: Backend {
         if let failure { throw failure }
     }
 
-    public func put(_ key: [UInt8], _ value: [UInt8], in bucket: Bucket) throws(StoreError) {
+    package func put(_ key: [UInt8], _ value: [UInt8], in bucket: Bucket) throws(StoreError) {
         self.buckets[bucket.place].set(Key(key), value)
     }
 
-    public func remove(_ key: [UInt8], in bucket: Bucket) throws(StoreError) {
+    package func remove(_ key: [UInt8], in bucket: Bucket) throws(StoreError) {
         self.buckets[bucket.place].remove(Key(key))
     }
 }
 
 extension Store {
     /// An empty store in memory.
-    public static func inMemory(options: Options = Options()) -> Store {
+    package static func inMemory(options: Options = Options()) -> Store {
         do throws(StoreError) {
             return try Store(backend: MemoryBackend(), options: options)
         } catch {

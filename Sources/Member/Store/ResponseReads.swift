@@ -1,8 +1,8 @@
-public import EtcdWire
+package import EtcdWire
 
 /// Says which rows are read for the response to one request, and collects the ranges that are left to another thread.
-public struct ResponseReads {
-    public enum Mode: Sendable {
+package struct ResponseReads {
+    package enum Mode: Sendable {
         case all
         /// No client waits for the response, as on a follower: ranges and previous values stay empty.
         case nothing
@@ -14,10 +14,10 @@ public struct ResponseReads {
     /// For each range of the response in depth-first order: nil if it has been read.
     private var ranges: [LongRange?] = []
 
-    public init(_ mode: Mode) { self.mode = mode }
+    package init(_ mode: Mode) { self.mode = mode }
 
     /// The response together with its deferred ranges; nil if it is complete.
-    public func longTxn(_ response: TxnResponse) -> LongTxn? {
+    package func longTxn(_ response: TxnResponse) -> LongTxn? {
         self.ranges.contains { $0 != nil } ? LongTxn(response: response, ranges: self.ranges) : nil
     }
 

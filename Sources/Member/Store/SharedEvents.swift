@@ -1,10 +1,10 @@
-public import EtcdWire
+package import EtcdWire
 
 /// One response for many watches: each is told the same, under its own id.
-public struct SharedWatchResponse: Sendable {
+package struct SharedWatchResponse: Sendable {
     /// Without a `watchID`.
-    public var response: WatchResponse
-    public var watchIDs: [Int64]
+    package var response: WatchResponse
+    package var watchIDs: [Int64]
 }
 
 /// The events that watches have not taken yet. Watches that were told the same share one list, which they know by its

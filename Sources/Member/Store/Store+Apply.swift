@@ -1,4 +1,4 @@
-public import EtcdWire
+package import EtcdWire
 
 extension Store {
     /// Applies one log entry: any that etcd 3.4, 3.5 or 3.6 writes. One that was applied before is passed over.
@@ -7,7 +7,7 @@ extension Store {
     /// failure that ``StoreError/isFatal``; so is every failure of the backend.
     ///
     /// - Parameter uptime: Time since some fixed point; a granted lease's deadline counts from it. Nothing else depends on it.
-    public mutating func apply(_ entry: RaftEntry, uptime: Duration) -> ApplyResult {
+    package mutating func apply(_ entry: RaftEntry, uptime: Duration) -> ApplyResult {
         guard entry.index > self.appliedIndex else { return .success(.nothing) }
         let content: EntryContent
         do throws(WireError) {
@@ -19,13 +19,13 @@ extension Store {
     }
 
     /// The same, where the caller has read the entry already.
-    public mutating func apply(_ entry: RaftEntry, _ content: EntryContent, uptime: Duration) -> ApplyResult {
+    package mutating func apply(_ entry: RaftEntry, _ content: EntryContent, uptime: Duration) -> ApplyResult {
         var reads = ResponseReads(.all)
         return self.apply(entry, content, uptime: uptime, reads: &reads)
     }
 
     /// The same, reading only as much for the response as `reads` asks for.
-    public mutating func apply(
+    package mutating func apply(
         _ entry: RaftEntry, _ content: EntryContent, uptime: Duration, reads: inout ResponseReads
     ) -> ApplyResult {
         guard entry.index > self.appliedIndex else { return .success(.nothing) }
@@ -44,7 +44,7 @@ extension Store {
     }
 
     /// Applies one request, which stands in the log at `index`, above ``appliedIndex``.
-    public mutating func apply(
+    package mutating func apply(
         _ request: InternalRaftRequest, index: UInt64, term: UInt64, uptime: Duration
     ) -> ApplyResult {
         var reads = ResponseReads(.all)
@@ -127,7 +127,7 @@ extension Store {
     }
 
     /// Puts into the backend how far the log is applied. To be called just before the backend is committed.
-    public func prepareCommit() throws(StoreError) {
+    package func prepareCommit() throws(StoreError) {
         if let failure { throw failure }
         guard self.appliedIndex > 0 else { return }
         let late: UInt64 = planted(.appliedIndexLate) && self.appliedIndex > 10 ? 1 : 0

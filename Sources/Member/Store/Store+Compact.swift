@@ -36,11 +36,11 @@ extension Store {
     }
 
     /// Whether rows that a compaction drops still stand in the backend.
-    public var isCompacting: Bool { self.compaction != nil }
+    package var isCompacting: Bool { self.compaction != nil }
 
     /// Goes on with the compaction under way: looks at a share of the keys, or removes some rows.
     /// - Parameter limit: Keys or rows to deal with, about; the time it takes is bounded by it.
-    public mutating func compactionStep(limit: Int) throws(StoreError) {
+    package mutating func compactionStep(limit: Int) throws(StoreError) {
         if let failure { throw failure }
         guard self.compaction != nil else { return }
         do throws(StoreError) {
@@ -52,7 +52,7 @@ extension Store {
     }
 
     /// Removes all rows that compactions dropped.
-    public mutating func finishCompaction() throws(StoreError) {
+    package mutating func finishCompaction() throws(StoreError) {
         while self.isCompacting { try self.compactionStep(limit: Compaction.batch) }
     }
 

@@ -1,16 +1,16 @@
-public import EtcdWire
+package import EtcdWire
 internal import Platform
 
 extension Store {
     /// The hash of the keys at a revision; see ``KeyHasher``.
-    public func hashKV(_ request: HashKVRequest) throws(StoreError) -> HashKVResponse {
+    package func hashKV(_ request: HashKVRequest) throws(StoreError) -> HashKVResponse {
         try self.keyHasher(request).hash { (end, visit) throws(StoreError) in
             try self.backend.forEach(in: .key, from: [], to: end, visit)
         }
     }
 
     /// The same, to be worked out elsewhere.
-    public func keyHasher(_ request: HashKVRequest) throws(StoreError) -> KeyHasher {
+    package func keyHasher(_ request: HashKVRequest) throws(StoreError) -> KeyHasher {
         let revision = request.revision == 0 ? self.revision : request.revision
         guard revision < 0 || revision >= self.compactRevision else { throw .compacted }
         guard revision <= self.revision else { throw .futureRevision }
@@ -19,7 +19,7 @@ extension Store {
 
     /// CRC-32C over all rows of all buckets, their names included, but for how far the log is applied and which release the
     /// rows are of: what etcd's `Hash` gives. Members of one release agree on it when they have applied and compacted the same.
-    public func hash() throws(StoreError) -> UInt32 {
+    package func hash() throws(StoreError) -> UInt32 {
         var hash: UInt32 = 0
         for bucket in Bucket.allCases.sorted(by: { $0.rawValue < $1.rawValue }) {
             hash = CRC32C.checksum(Array(bucket.rawValue.utf8), continuing: hash)

@@ -1,4 +1,4 @@
-public import EtcdWire
+package import EtcdWire
 
 /// A promise to keep some keys for a time.
 struct Lease: Sendable {
@@ -79,7 +79,7 @@ extension Store {
     private static var checkpointInterval: Int64 { 300 }
 
     /// Leases of which much less is left than the members know, and how much that is. The caller tells them by an entry.
-    public func leasesToCheckpoint(uptime: Duration) -> [LeaseCheckpoint] {
+    package func leasesToCheckpoint(uptime: Duration) -> [LeaseCheckpoint] {
         var due: [LeaseCheckpoint] = []
         let now = uptime.inNanoseconds
         self.leases.forEach { id, lease in
@@ -93,12 +93,12 @@ extension Store {
     }
 
     /// Whether members have been told what is left of a lease that has not run out.
-    public func hasCheckpoint(_ lease: Int64, uptime: Duration) -> Bool {
+    package func hasCheckpoint(_ lease: Int64, uptime: Duration) -> Bool {
         self.leases[lease].map { $0.remainingTTL > 0 && $0.deadline > uptime.inNanoseconds } ?? false
     }
 
     /// Renews one lease. The response's TTL is 0 when it is gone, or over and only waiting to be revoked.
-    public mutating func leaseKeepAlive(_ request: LeaseKeepAliveRequest, uptime: Duration) -> LeaseKeepAliveResponse {
+    package mutating func leaseKeepAlive(_ request: LeaseKeepAliveRequest, uptime: Duration) -> LeaseKeepAliveResponse {
         guard let lease = self.leases[request.id], lease.deadline > uptime.inNanoseconds else {
             return LeaseKeepAliveResponse(header: self.header, id: request.id)
         }
@@ -113,7 +113,7 @@ extension Store {
         self.setDeadline(of: lease, to: Self.deadline(lease.ttl, from: uptime))
     }
 
-    public func leaseTimeToLive(_ request: LeaseTimeToLiveRequest, uptime: Duration) -> LeaseTimeToLiveResponse {
+    package func leaseTimeToLive(_ request: LeaseTimeToLiveRequest, uptime: Duration) -> LeaseTimeToLiveResponse {
         guard let lease = self.leases[request.id] else {
             return LeaseTimeToLiveResponse(header: self.header, id: request.id, ttl: -1)
         }
@@ -129,7 +129,7 @@ extension Store {
     }
 
     /// Every lease, the one that ends first at the front.
-    public func leaseLeases() -> LeaseLeasesResponse {
+    package func leaseLeases() -> LeaseLeasesResponse {
         var response = LeaseLeasesResponse(header: self.header)
         self.deadlines.forEach { _, id in
             response.leases.append(LeaseStatus(id: id))
@@ -139,7 +139,7 @@ extension Store {
     }
 
     /// Gives every lease its time again: after a restart, when nobody could have renewed them.
-    public mutating func renewLeases(uptime: Duration) {
+    package mutating func renewLeases(uptime: Duration) {
         var all: [Lease] = []
         self.leases.forEach { _, lease in
             all.append(lease)
@@ -152,7 +152,7 @@ extension Store {
     }
 
     /// Leases whose time is over, the longest over first. The caller revokes them by entries.
-    public func expiredLeases(uptime: Duration, limit: Int) -> [Int64] {
+    package func expiredLeases(uptime: Duration, limit: Int) -> [Int64] {
         var expired: [Int64] = []
         let now = uptime.inNanoseconds
         self.deadlines.forEach { deadline, id in
@@ -164,7 +164,7 @@ extension Store {
     }
 
     /// When the next lease expires.
-    public var nextLeaseDeadline: Duration? {
+    package var nextLeaseDeadline: Duration? {
         self.deadlines.first.map { .nanoseconds($0.key.nanoseconds) }
     }
 

@@ -1,7 +1,7 @@
-public import EtcdWire
+package import EtcdWire
 
 extension Store {
-    public func range(_ request: RangeRequest) throws(StoreError) -> RangeResponse {
+    package func range(_ request: RangeRequest) throws(StoreError) -> RangeResponse {
         guard !request.key.isEmpty else { throw .emptyKey }
         var response = try self.rangeWithinWrite(request)
         response.header = self.header

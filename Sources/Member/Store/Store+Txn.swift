@@ -1,8 +1,8 @@
-public import EtcdWire
+package import EtcdWire
 
 extension Store {
     /// Whether neither branch of the transaction changes anything, so that ``readTxn(_:)`` can answer it without an entry.
-    public static func isReadOnly(_ request: TxnRequest) -> Bool {
+    package static func isReadOnly(_ request: TxnRequest) -> Bool {
         (request.success + request.failure).allSatisfy { operation in
             switch operation {
             case .range: true
@@ -13,13 +13,13 @@ extension Store {
     }
 
     /// Answers a transaction that ``isReadOnly(_:)``.
-    public func readTxn(_ request: TxnRequest) throws(StoreError) -> TxnResponse {
+    package func readTxn(_ request: TxnRequest) throws(StoreError) -> TxnResponse {
         var reads = ResponseReads(.all)
         return try self.readTxn(request, reads: &reads)
     }
 
     /// The same, reading only as much for the response as `reads` asks for.
-    public func readTxn(_ request: TxnRequest, reads: inout ResponseReads) throws(StoreError) -> TxnResponse {
+    package func readTxn(_ request: TxnRequest, reads: inout ResponseReads) throws(StoreError) -> TxnResponse {
         precondition(Self.isReadOnly(request), "a transaction that writes must be applied as an entry")
         try self.validate(.txn(request))
         let branch = try Branch(of: request, in: self)

@@ -1,8 +1,8 @@
-public import EtcdWire
+package import EtcdWire
 
 extension Store {
     /// Whether the request is well formed, whatever the store holds. What fails here need not be logged.
-    public func validate(_ operation: InternalRaftRequest.Operation) throws(StoreError) {
+    package func validate(_ operation: InternalRaftRequest.Operation) throws(StoreError) {
         switch operation {
         case .range(let request): try Self.validate(request)
         case .put(let request): try Self.validate(request)

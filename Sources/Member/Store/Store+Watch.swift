@@ -1,9 +1,9 @@
-public import EtcdWire
+package import EtcdWire
 
 extension Store {
     /// Opens a watch and returns the `created` response. A `watchID` of 0 is replaced by a free one; ids are unique in the
     /// store. When the request is refused the response is also `canceled`, with a `watchID` of -1.
-    public mutating func createWatch(_ request: WatchCreateRequest) -> WatchResponse {
+    package mutating func createWatch(_ request: WatchCreateRequest) -> WatchResponse {
         func refused(_ reason: String) -> WatchResponse {
             WatchResponse(header: self.header, watchID: -1, created: true, canceled: true, cancelReason: reason)
         }
@@ -26,7 +26,7 @@ extension Store {
     }
 
     /// Ends a watch. Returns the `canceled` response, or nil when there is no such watch.
-    public mutating func cancelWatch(_ id: Int64) -> WatchResponse? {
+    package mutating func cancelWatch(_ id: Int64) -> WatchResponse? {
         guard let slot = self.hub.slot(of: id) else { return nil }
         self.hub.remove(slot)
         return WatchResponse(header: self.header, watchID: id, canceled: true)
@@ -34,7 +34,7 @@ extension Store {
 
     /// Goes on with the watches of a store that this one takes the place of, as when a member takes another's database. What
     /// they were not told of yet is read from history.
-    public mutating func adoptWatches(of other: inout Store) {
+    package mutating func adoptWatches(of other: inout Store) {
         self.hub = other.hub
         other.hub = WatchHub()
         self.hub.fallBehind(after: other.revision)
@@ -42,18 +42,18 @@ extension Store {
 
     /// Holds back a watch whose receiver is behind. It costs nothing while paused. The events that it missed are read from
     /// history when it is resumed; it is canceled only if one of them was compacted.
-    public mutating func pauseWatch(_ id: Int64) {
+    package mutating func pauseWatch(_ id: Int64) {
         guard let slot = self.hub.slot(of: id) else { return }
         self.hub.rewind(slot, at: self.revision)
         self.hub.setState(of: slot, to: .paused)
     }
 
-    public mutating func resumeWatch(_ id: Int64) {
+    package mutating func resumeWatch(_ id: Int64) {
         self.resumeWatches([id])
     }
 
     /// Those furthest behind are served first: their receiver may be paused again before all had their turn.
-    public mutating func resumeWatches(_ ids: [Int64]) {
+    package mutating func resumeWatches(_ ids: [Int64]) {
         var paused: [(cursor: Int64, list: Int, slot: Int)] = []
         for id in ids {
             guard let slot = self.hub.slot(of: id), let watcher = self.hub[slot], watcher.state == .paused else { continue }
@@ -69,7 +69,7 @@ extension Store {
     /// is its watch's last.
     ///
     /// - Parameter limit: Watches of single keys to serve from history, at most. Call again while ``hasWatchResponses``.
-    public mutating func nextSharedWatchResponses(limit: Int = 512) throws(StoreError) -> [SharedWatchResponse] {
+    package mutating func nextSharedWatchResponses(limit: Int = 512) throws(StoreError) -> [SharedWatchResponse] {
         if let failure { throw failure }
         var responses = self.hub.removeDelivered(self.header)
         try self.catchUp(limit: limit, &responses)
@@ -78,7 +78,7 @@ extension Store {
     }
 
     /// The same, with a response for each watch.
-    public mutating func nextWatchResponses(limit: Int = 512) throws(StoreError) -> [WatchResponse] {
+    package mutating func nextWatchResponses(limit: Int = 512) throws(StoreError) -> [WatchResponse] {
         var responses: [WatchResponse] = []
         for var shared in try self.nextSharedWatchResponses(limit: limit) {
             for id in shared.watchIDs {
@@ -90,18 +90,18 @@ extension Store {
     }
 
     /// Whether ``nextWatchResponses(limit:)`` has more to do.
-    public var hasWatchResponses: Bool {
+    package var hasWatchResponses: Bool {
         !self.hub.told.isEmpty || self.slowWatchCount > 0
     }
 
     /// Open watches; those among them that read history; and those that something just done is still to be told to.
-    public var watchCount: Int { self.hub.count }
-    public var slowWatchCount: Int { self.hub.queued + self.hub.scanning.count }
-    public var waitingWatchCount: Int { self.hub.told.count }
+    package var watchCount: Int { self.hub.count }
+    package var slowWatchCount: Int { self.hub.queued + self.hub.scanning.count }
+    package var waitingWatchCount: Int { self.hub.told.count }
 
     /// An empty response whose header says that the watch was told everything up to that revision, or nil when it was not.
     /// A watch that starts at a future revision gets none: a client that resumed from it would receive earlier events.
-    public func watchProgress(_ id: Int64) -> WatchResponse? {
+    package func watchProgress(_ id: Int64) -> WatchResponse? {
         if planted(.tellsProgressEarly) { return WatchResponse(header: self.header, watchID: id) }
         guard let slot = self.hub.slot(of: id), let watcher = self.hub[slot], watcher.state == .synced,
             watcher.pending == nil, watcher.cursor <= self.revision + 1

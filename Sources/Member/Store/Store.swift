@@ -1,4 +1,4 @@
-public import EtcdWire
+package import EtcdWire
 
 /// etcd's multi-version store as a state machine: log entries in, responses and watch responses out, rows in a ``Backend``.
 /// It takes no clock and no randomness and does no I/O of its own, so that equal entries make equal stores, here and in a
@@ -11,23 +11,23 @@ public import EtcdWire
 ///
 /// In memory are the key index (which row is which key's, at which revision), leases, users and roles, alarms, members and
 /// watches; values are read from the backend.
-public struct Store: ~Copyable {
+package struct Store: ~Copyable {
     /// What differs between stores that hold the same data.
-    public struct Options: Sendable, Hashable {
-        public var clusterID: UInt64
-        public var memberID: UInt64
+    package struct Options: Sendable, Hashable {
+        package var clusterID: UInt64
+        package var memberID: UInt64
         /// The shortest time a lease lives, in seconds; a shorter wish is raised to it.
-        public var minimumLeaseTTL: Int64
+        package var minimumLeaseTTL: Int64
         /// How many comparisons, and how many operations in a branch, a transaction may have.
-        public var maximumTxnOps: Int
+        package var maximumTxnOps: Int
         /// Learners that a cluster may have at a time. All members must agree on it: each judges a change when its turn comes.
-        public var maximumLearners: Int
+        package var maximumLearners: Int
         /// Whether ``Store/txnRules`` starts with the current rules, or with none.
-        public var checksAllOfTxn: Bool
+        package var checksAllOfTxn: Bool
         /// Whether a put in a transaction reports a missing lease before a missing key, as etcd does from 3.7 on.
-        public var checksLeaseFirstInTxn = false
+        package var checksLeaseFirstInTxn = false
 
-        public init(
+        package init(
             clusterID: UInt64 = 0, memberID: UInt64 = 0, minimumLeaseTTL: Int64 = 2, maximumTxnOps: Int = 128,
             maximumLearners: Int = 1, checksAllOfTxn: Bool = true
         ) {
@@ -40,19 +40,19 @@ public struct Store: ~Copyable {
         }
     }
 
-    public let options: Options
-    public let backend: any Backend
+    package let options: Options
+    package let backend: any Backend
     /// The rules by which the next entries are applied.
-    public var txnRules: TxnRules
+    package var txnRules: TxnRules
     /// Why nothing may be committed any more: a row could not be read or written, or was damaged. The caller stops.
-    public internal(set) var failure: StoreError?
+    package internal(set) var failure: StoreError?
     /// The revision of the last change; 1 when there was none.
-    public internal(set) var revision: Int64 = 1
+    package internal(set) var revision: Int64 = 1
     /// History up to here is gone; -1 when none is.
-    public internal(set) var compactRevision: Int64 = -1
+    package internal(set) var compactRevision: Int64 = -1
     /// Index and term of the last entry applied; 0 when there was none.
-    public internal(set) var appliedIndex: UInt64 = 0
-    public internal(set) var appliedTerm: UInt64 = 0
+    package internal(set) var appliedIndex: UInt64 = 0
+    package internal(set) var appliedTerm: UInt64 = 0
 
     /// Which rows each key has.
     var index = SortedMap<Key, History>()
@@ -63,16 +63,16 @@ public struct Store: ~Copyable {
     var leases = SortedMap<Int64, Lease>()
     /// The leases again, by when they expire.
     var deadlines = SortedMap<Deadline, Int64>()
-    public internal(set) var alarms: [AlarmMember] = []
+    package internal(set) var alarms: [AlarmMember] = []
     var auth = AuthState()
     var membership = Membership()
     var hub = WatchHub()
-    public internal(set) var counts = StoreCounts()
+    package internal(set) var counts = StoreCounts()
 
     /// The store whose rows are in a backend. Leases begin their time at `uptime`.
     ///
     /// - Throws: ``StoreError/isFatal`` errors alone: of the backend, and where its rows make no sense.
-    public init(backend: any Backend, options: Options = Options(), uptime: Duration = .zero) throws(StoreError) {
+    package init(backend: any Backend, options: Options = Options(), uptime: Duration = .zero) throws(StoreError) {
         self.backend = backend
         self.options = options
         self.txnRules = options.checksAllOfTxn ? .current : []
@@ -103,17 +103,17 @@ public struct Store: ~Copyable {
     }
 
     /// The header of a response made now.
-    public var header: ResponseHeader {
+    package var header: ResponseHeader {
         ResponseHeader(
             clusterID: self.options.clusterID, memberID: self.options.memberID, revision: self.revision,
             raftTerm: self.appliedTerm)
     }
 
     /// What applying an entry came to.
-    public typealias ApplyResult = Result<ApplyResponse, StoreError>
+    package typealias ApplyResult = Result<ApplyResponse, StoreError>
 
     /// The response to an entry that was applied.
-    public enum ApplyResponse: Sendable, Hashable {
+    package enum ApplyResponse: Sendable, Hashable {
         case range(RangeResponse)
         case put(PutResponse)
         case deleteRange(DeleteRangeResponse)

@@ -6,16 +6,16 @@ internal import Recovery
 
 /// A database without a hash of its own: its pages have no checksums, but much that must be so. Only what stands in rows
 /// themselves can be read as other rows.
-public struct DatabaseTarget: MutationTarget {
-    public static let name = "database"
-    public static let share = 80
+package struct DatabaseTarget: MutationTarget {
+    package static let name = "database"
+    package static let share = 80
 
     private let image: DatabaseImage
     /// Where rows' keys and values stand, a byte each.
     private let isRow: [Bool]
-    public var specimens: [Specimen] { [self.image.specimen] }
+    package var specimens: [Specimen] { [self.image.specimen] }
 
-    public init(seed: UInt64) throws {
+    package init(seed: UInt64) throws {
         self.image = try DatabaseImage(seed: seed)
         var isRow = [Bool](repeating: false, count: self.image.specimen.bytes.count)
         let file = try self.image.disk.open(self.image.path, .read)
@@ -26,7 +26,7 @@ public struct DatabaseTarget: MutationTarget {
         self.isRow = isRow
     }
 
-    public func verdict(of bytes: [UInt8], for specimen: Int, _ mutation: Mutation) -> Verdict {
+    package func verdict(of bytes: [UInt8], for specimen: Int, _ mutation: Mutation) -> Verdict {
         let verdict = self.image.verdict(of: bytes)
         guard case .wrong = verdict else { return verdict }
         // A page as it was before is a good page: that a write was lost, only a log or a snapshot's hash can tell.
@@ -42,18 +42,18 @@ public struct DatabaseTarget: MutationTarget {
 }
 
 /// A snapshot: its hash is over all of it.
-public struct SnapshotTarget: MutationTarget {
-    public static let name = "snapshot"
-    public static let share = 40
+package struct SnapshotTarget: MutationTarget {
+    package static let name = "snapshot"
+    package static let share = 40
 
     private let image: DatabaseImage
-    public var specimens: [Specimen] { [self.image.specimen] }
+    package var specimens: [Specimen] { [self.image.specimen] }
 
-    public init(seed: UInt64) throws {
+    package init(seed: UInt64) throws {
         self.image = try DatabaseImage(seed: seed, hasHash: true)
     }
 
-    public func verdict(of bytes: [UInt8], for specimen: Int, _ mutation: Mutation) -> Verdict {
+    package func verdict(of bytes: [UInt8], for specimen: Int, _ mutation: Mutation) -> Verdict {
         self.image.verdict(of: bytes)
     }
 }

@@ -4,17 +4,17 @@ internal import Platform
 internal import Recovery
 
 /// A data directory whose log or database is damaged, restored: the same, or refused.
-public struct DirectoryTarget: MutationTarget {
-    public static let name = "directory"
-    public static let share = 30
+package struct DirectoryTarget: MutationTarget {
+    package static let name = "directory"
+    package static let share = 30
 
     private let made: Fabricated
     private let paths: [String]
     private let applied: Int
     private let log: LogTarget
-    public let specimens: [Specimen]
+    package let specimens: [Specimen]
 
-    public init(seed: UInt64) throws {
+    package init(seed: UInt64) throws {
         let steps = 10 + Int(seed % 5) * 12
         self.applied = [0, 5, steps, steps / 2][Int(seed / 5 % 4)]
         self.made = try Fabricated(seed: seed, steps: steps, applied: self.applied, preallocates: seed % 2 == 0)
@@ -25,7 +25,7 @@ public struct DirectoryTarget: MutationTarget {
         self.specimens = try self.paths.map { Specimen(try disk.contents(of: $0)) }
     }
 
-    public func verdict(of bytes: [UInt8], for specimen: Int, _ mutation: Mutation) -> Verdict {
+    package func verdict(of bytes: [UInt8], for specimen: Int, _ mutation: Mutation) -> Verdict {
         let disk = self.made.disk.afterCrash(.everything)
         do {
             try disk.edit(self.paths[specimen]) { $0 = bytes }

@@ -1,22 +1,22 @@
 internal import EtcdFiles
-public import EtcdWire
-public import Platform
+package import EtcdWire
+package import Platform
 internal import Store
 
 /// A member's directory on any disk, made by what reads and writes etcd's formats here: quick, and all of it from a seed.
-public struct Fabricated: Sendable {
-    public let disk: SimulatedDisk
-    public let path: String
-    public private(set) var entries: [RaftEntry] = []
+package struct Fabricated: Sendable {
+    package let disk: SimulatedDisk
+    package let path: String
+    package private(set) var entries: [RaftEntry] = []
     /// HashKV after each entry, by its index.
-    public private(set) var hashes: [UInt64: HashKVResponse] = [:]
-    public private(set) var keys: [UInt64: Int64] = [:]
+    package private(set) var hashes: [UInt64: HashKVResponse] = [:]
+    package private(set) var keys: [UInt64: Int64] = [:]
 
     /// - Parameters:
     ///   - steps: Entries after those that begin a cluster.
     ///   - applied: How many of all entries the database has.
     ///   - preallocates: Whether a segment has its full size from the start.
-    public init(
+    package init(
         seed: UInt64, steps: Int, applied: Int, path: String = "/m", member id: UInt64 = 7, preallocates: Bool = false
     ) throws {
         (self.disk, self.path) = (SimulatedDisk(seed: seed), path)

@@ -5,18 +5,18 @@ internal import Recovery
 
 /// A log of some segments: what it holds is protected by checksums, so it is the same, or refused. Only what an interrupted
 /// write may have left at its end is cut.
-public struct LogTarget: MutationTarget {
-    public static let name = "log"
-    public static let share = 250
+package struct LogTarget: MutationTarget {
+    package static let name = "log"
+    package static let share = 250
 
     private let made: Fabricated
     private let segments: [String]
-    public let specimens: [Specimen]
+    package let specimens: [Specimen]
     /// Of each segment.
     private let records: [[LogItem]]
     private let expected: LogContents
 
-    public init(seed: UInt64) throws {
+    package init(seed: UInt64) throws {
         try self.init(
             Fabricated(seed: seed, steps: 10 + Int(seed % 5) * 12, applied: 0, preallocates: seed % 2 == 0))
     }
@@ -40,7 +40,7 @@ public struct LogTarget: MutationTarget {
         }
     }
 
-    public func verdict(of bytes: [UInt8], for specimen: Int, _ mutation: Mutation) -> Verdict {
+    package func verdict(of bytes: [UInt8], for specimen: Int, _ mutation: Mutation) -> Verdict {
         let path = self.segments[specimen]
         let directory = "\(self.made.path)/member/wal"
         // A disk of its own, so that what is written in one case is not met in the next.

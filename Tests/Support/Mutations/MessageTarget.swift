@@ -4,21 +4,21 @@ internal import Store
 
 /// Messages of the log, of peers and of clients. Nothing protects them but the frames they come in, so many damaged ones are
 /// messages still; none does worse than be refused.
-public struct MessageTarget: MutationTarget {
-    public static let name = "message"
-    public static let share = 450
+package struct MessageTarget: MutationTarget {
+    package static let name = "message"
+    package static let share = 450
 
     private let samples: [any WireMessage]
     private let store = try? AppliedStore()
-    public let specimens: [Specimen]
+    package let specimens: [Specimen]
 
-    public init(seed: UInt64) throws {
+    package init(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         self.samples = Samples.requests(&random) + Samples.stored(&random) + Samples.answers(&random)
         self.specimens = self.samples.map { Specimen($0.encoded(), older: [], marks: [0, 1], unit: 8) }
     }
 
-    public func verdict(of bytes: [UInt8], for specimen: Int, _ mutation: Mutation) -> Verdict {
+    package func verdict(of bytes: [UInt8], for specimen: Int, _ mutation: Mutation) -> Verdict {
         let verdict = Self.verdict(of: bytes, against: self.samples[specimen])
         if case .wrong = verdict { return verdict }
         guard self.samples[specimen] is InternalRaftRequest || self.samples[specimen] is ConfChange, let store else {

@@ -1,4 +1,4 @@
-public import Platform
+package import Platform
 
 /// One way in which bytes are not what was written.
 public struct Mutation: Sendable, Hashable {
@@ -49,7 +49,7 @@ public struct Specimen: Sendable {
 
 extension Mutation {
     /// Draws one; now and then two after each other.
-    public static func draw(_ specimen: Specimen, _ random: inout SeededRandom) -> Mutation {
+    package static func draw(_ specimen: Specimen, _ random: inout SeededRandom) -> Mutation {
         var mutation = Mutation([Self.change(specimen, &random)])
         if random.chance(0.1) { mutation.changes.append(Self.change(specimen, &random)) }
         return mutation

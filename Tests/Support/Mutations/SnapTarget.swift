@@ -5,17 +5,17 @@ internal import Recovery
 internal import Store
 
 /// A `.snap` file: its checksum is over all of it.
-public struct SnapTarget: MutationTarget {
-    public static let name = "snap"
-    public static let share = 150
+package struct SnapTarget: MutationTarget {
+    package static let name = "snap"
+    package static let share = 150
 
     private let disk: SimulatedDisk
     private let path: String
     private let snapshot: RaftSnapshot
     private let files: SnapshotFiles
-    public let specimens: [Specimen]
+    package let specimens: [Specimen]
 
-    public init(seed: UInt64) throws {
+    package init(seed: UInt64) throws {
         self.disk = SimulatedDisk(seed: seed)
         try self.disk.makeDirectory("/snap")
         self.files = SnapshotFiles("/snap", disk: self.disk)
@@ -33,7 +33,7 @@ public struct SnapTarget: MutationTarget {
         self.specimens = [Specimen(try self.disk.contents(of: self.path), marks: [0, 6])]
     }
 
-    public func verdict(of bytes: [UInt8], for specimen: Int, _ mutation: Mutation) -> Verdict {
+    package func verdict(of bytes: [UInt8], for specimen: Int, _ mutation: Mutation) -> Verdict {
         do {
             try self.disk.edit(self.path) { $0 = bytes }
             let name = WALSnapshot(index: self.snapshot.metadata.index, term: self.snapshot.metadata.term)

@@ -1,35 +1,35 @@
-public import Platform
+package import Platform
 
 /// A place in a replicated log.
-public struct LogPosition: Sendable, Hashable {
-    public var index: UInt64
-    public var term: UInt64
+package struct LogPosition: Sendable, Hashable {
+    package var index: UInt64
+    package var term: UInt64
 
-    public init(index: UInt64, term: UInt64) {
+    package init(index: UInt64, term: UInt64) {
         self.index = index
         self.term = term
     }
 }
 
 /// The state of the archive of a cluster's log.
-public struct ArchiveObservation: Sendable, Hashable {
+package struct ArchiveObservation: Sendable, Hashable {
     /// The entry that the archive begins after, and its last.
-    public var base: LogPosition
-    public var position: LogPosition
+    package var base: LogPosition
+    package var position: LogPosition
     /// The cluster that the archive is of, hexadecimal.
-    public var clusterID: String
+    package var clusterID: String
     /// When the archive began.
-    public var openedAt: Timestamp
+    package var openedAt: Timestamp
     /// Until then nothing that was committed is missing.
-    public var completeUntil: Timestamp?
+    package var completeUntil: Timestamp?
     /// The first time mark since the last outage or jump of the clock. The store may not have it yet.
     package var runStart: TimeMark?
     /// The last entry of the oldest kept snapshot, and when it is first proven to have been there.
-    public var proof: TimeMark?
+    package var proof: TimeMark?
     /// Why a new archive was begun after an earlier one. Entries between the two are missing.
-    public var began: String?
+    package var began: String?
     /// Why archiving is interrupted now.
-    public var failure: String?
+    package var failure: String?
     /// The path that cannot be accessed because its host is unreachable, if that is the cause of ``failure``.
     package var unreachablePath: String?
     /// Whether the cause of ``failure`` is that the spool has reached its limit, or its volume's reserve.
@@ -39,15 +39,15 @@ public struct ArchiveObservation: Sendable, Hashable {
     /// When archiving was last paused for that reason. Stays set after it has resumed.
     package var pausedAt: Timestamp?
     /// What the watch stream reported and the archive lacks.
-    public var disagreement: String?
+    package var disagreement: String?
     /// The revision that ``disagreement`` is about. A snapshot at or after it makes up for it.
-    public var disagreementRevision = Int64.max
+    package var disagreementRevision = Int64.max
     /// Since when the first entry waits that this machine has and the archive lacks; nil where there is none.
-    public var lacksSince: Timestamp?
+    package var lacksSince: Timestamp?
     /// What the spool has. The controller's restores read it as well as the store.
-    public var spool: SpooledLog?
+    package var spool: SpooledLog?
     /// What was archived, and is gone.
-    public var loss: LostLog?
+    package var loss: LostLog?
     /// How many uncompressed bytes of WAL a restore would replay on the newest snapshot; nil if that is not known.
     package var bytesSinceSnapshot: Int64?
     /// Whether the spool still lacks entries that were held back after an outage, for a leader to report its commit index.
@@ -60,7 +60,7 @@ public struct ArchiveObservation: Sendable, Hashable {
     /// Nil for a managed cluster, and until a member of an external one has responded.
     package var sources: ArchiveSources?
 
-    public init(base: LogPosition, position: LogPosition, clusterID: String, openedAt: Timestamp) {
+    package init(base: LogPosition, position: LogPosition, clusterID: String, openedAt: Timestamp) {
         self.base = base
         self.position = position
         self.clusterID = clusterID
@@ -69,30 +69,30 @@ public struct ArchiveObservation: Sendable, Hashable {
 }
 
 /// A part of an archive that is gone from the backup store, and from this machine too.
-public struct LostLog: Sendable, Hashable {
+package struct LostLog: Sendable, Hashable {
     /// A sentence without its full stop.
-    public var message: String
-    public var foundAt: Timestamp
+    package var message: String
+    package var foundAt: Timestamp
 
-    public init(message: String, foundAt: Timestamp) {
+    package init(message: String, foundAt: Timestamp) {
         self.message = message
         self.foundAt = foundAt
     }
 }
 
 /// How far the log of a cluster is archived on this machine.
-public struct SpooledLog: Sendable, Hashable {
+package struct SpooledLog: Sendable, Hashable {
     /// Hexadecimal.
-    public var clusterID: String
-    public var position: LogPosition
+    package var clusterID: String
+    package var position: LogPosition
     /// Until then nothing that was committed is missing.
-    public var completeUntil: Timestamp?
+    package var completeUntil: Timestamp?
     /// Nil while the spool may not be uploaded, or ends elsewhere than at ``position``.
     package var end: SpoolEnd?
     /// See ``ArchiveObservation/runStart``.
     package var runStart: TimeMark?
 
-    public init(clusterID: String, position: LogPosition, completeUntil: Timestamp?) {
+    package init(clusterID: String, position: LogPosition, completeUntil: Timestamp?) {
         self.clusterID = clusterID
         self.position = position
         self.completeUntil = completeUntil

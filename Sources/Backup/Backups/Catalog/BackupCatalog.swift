@@ -1,15 +1,15 @@
-public import Platform
+package import Platform
 
 /// What can be restored from a backup store: a pure function of the store's contents and the verification results.
 ///
 /// `quorate backups`, the conditions, retention, verification, restore plans and `restore-files` all use it, so they agree.
 /// A copy of a store has the same catalog: file modification times count only for a snapshot that has no manifest and that no
 /// archive has seen.
-public struct BackupCatalog: Sendable, Hashable {
+package struct BackupCatalog: Sendable, Hashable {
     /// Oldest first.
-    public private(set) var timelines: [Timeline]
+    package private(set) var timelines: [Timeline]
     /// The snapshots of all timelines that are neither known to be damaged nor in cold storage, oldest first.
-    public private(set) var usableSnapshots: [SnapshotManifest]
+    package private(set) var usableSnapshots: [SnapshotManifest]
     /// The snapshots that retention counts: the usable ones and those in cold storage, oldest first.
     package let intactSnapshots: [SnapshotManifest]
     /// The timelines as they are once everything is restored from cold storage; empty if nothing is there.
@@ -17,7 +17,7 @@ public struct BackupCatalog: Sendable, Hashable {
     /// See ``VerificationResults/damagedSnapshots``.
     private(set) var damageReasons: [String: String]
 
-    public init(_ contents: StoreContents, _ results: VerificationResults = VerificationResults()) {
+    package init(_ contents: StoreContents, _ results: VerificationResults = VerificationResults()) {
         let verified = Dictionary(results.damagedSegments.map { ($0.path, $0) }) { $1 }
         let segments = contents.segments.map { $0.isVerified || verified.isEmpty ? $0 : verified[$0.path] ?? $0 }
         let hasCold =
@@ -69,13 +69,13 @@ public struct BackupCatalog: Sendable, Hashable {
     }
 
     /// The timeline of an etcd cluster, by the cluster's hexadecimal id.
-    public subscript(clusterID: String?) -> Timeline? { self.timelines.first { $0.clusterID == clusterID } }
+    package subscript(clusterID: String?) -> Timeline? { self.timelines.first { $0.clusterID == clusterID } }
 
     /// Which intact snapshots stay, and why; oldest first. Damaged snapshots are neither counted nor removed.
     ///
     /// Retention promises every restorable point from the oldest kept snapshot on. After a gap or a restore, the archive can be
     /// replayed only from a later snapshot, so the first one of each such range stays too.
-    public func verdicts(of retention: Retention) -> [Retention.Verdict] { self.verdicts(of: retention, pinned: []) }
+    package func verdicts(of retention: Retention) -> [Retention.Verdict] { self.verdicts(of: retention, pinned: []) }
 
     /// - Parameter pinned: The names of the snapshots that stay in any case.
     package func verdicts(of retention: Retention, pinned: Set<String>) -> [Retention.Verdict] {

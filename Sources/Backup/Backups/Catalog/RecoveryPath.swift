@@ -1,18 +1,18 @@
-public import Platform
+package import Platform
 
 /// The files that a restore reads to reach a target. It opens no others, so a snapshot in cold storage does not stop a restore
 /// that starts from another one.
-public struct RecoveryPath: Sendable, Hashable {
+package struct RecoveryPath: Sendable, Hashable {
     /// The timeline's cluster id, hexadecimal.
-    public var clusterID: String
+    package var clusterID: String
     /// Nil if the WAL archive is replayed from the cluster's first entry.
-    public var snapshot: SnapshotManifest?
+    package var snapshot: SnapshotManifest?
     /// See ``Timeline/time(of:)``.
-    public var snapshotTime: Timestamp?
+    package var snapshotTime: Timestamp?
     /// In order.
-    public var segments: [SegmentSummary] = []
+    package var segments: [SegmentSummary] = []
     /// What keeps the path from reaching the target, or for a revision may keep it; nil if nothing does.
-    public var gap: Timeline.Gap?
+    package var gap: Timeline.Gap?
     /// Why a replay must not end at that gap; nil if it may. ``RestorePlanner`` sets it.
     package internal(set) var gapRefusal: RestoreRefusal?
 
@@ -20,15 +20,15 @@ public struct RecoveryPath: Sendable, Hashable {
     package var backdated: [TimeRun] = []
 
     /// Whether the archive is not wanted, as opposed to not being there.
-    public var isSnapshotAlone = false
+    package var isSnapshotAlone = false
 
     /// A path without files, for a restore that has other sources.
-    public init(clusterID: String) {
+    package init(clusterID: String) {
         self.clusterID = clusterID
     }
 
     /// The last entry of its files.
-    public var lastEntry: UInt64 { max(self.snapshot?.lastEntry ?? 0, self.segments.last?.last ?? 0) }
+    package var lastEntry: UInt64 { max(self.snapshot?.lastEntry ?? 0, self.segments.last?.last ?? 0) }
 
     /// Whether it has entries after its snapshot.
     package var replays: Bool { self.lastEntry > self.snapshot?.lastEntry ?? 0 }
@@ -45,7 +45,7 @@ extension BackupCatalog {
     /// The paths that may lead to a target, best first; none if it cannot be restored. There are several only where replaying
     /// is the only way to find out: the archive's summaries have entries and times, but no revisions and no keys.
     /// - Parameter clusterID: The timeline that counts as the newest; nil for the newest of the store.
-    public func paths(to target: RestoreTarget, preferring clusterID: String? = nil) -> [RecoveryPath] {
+    package func paths(to target: RestoreTarget, preferring clusterID: String? = nil) -> [RecoveryPath] {
         let newestFirst = self.newestFirst(preferring: clusterID)
         switch target {
         case .latest: return Self.latest(newestFirst).map { [$0] } ?? []
@@ -111,7 +111,7 @@ extension BackupCatalog {
 extension Timeline {
     /// A path from each usable snapshot to the next one or to the end of its range, newest first; then one from the first
     /// entry. Of snapshots that end at the same entry, only the newest has a path.
-    public var pathsFromEachBase: [RecoveryPath] {
+    package var pathsFromEachBase: [RecoveryPath] {
         let fromStart = self.ranges.first?.isFromStart == true ? [self.path(from: nil)] : []
         var entries: Set<UInt64> = []
         let bases = self.snapshots.reversed().filter { entries.insert($0.lastEntry).inserted }
@@ -119,7 +119,7 @@ extension Timeline {
     }
 
     /// The path from a snapshot, or from the first entry, to the next usable snapshot or to the end of its range.
-    public func path(from snapshot: SnapshotManifest?) -> RecoveryPath {
+    package func path(from snapshot: SnapshotManifest?) -> RecoveryPath {
         var path = RecoveryPath(clusterID: self.clusterID)
         path.snapshot = snapshot
         path.snapshotTime = snapshot.map(self.time)

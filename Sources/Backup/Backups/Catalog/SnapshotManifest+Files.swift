@@ -1,14 +1,14 @@
 internal import Glibc
-public import Platform
+package import Platform
 
 extension SnapshotManifest {
     /// False for the description of a file that has no manifest, or a damaged one.
-    public var hasManifest: Bool { !self.sha256.isEmpty }
+    package var hasManifest: Bool { !self.sha256.isEmpty }
 
     /// Reads the manifest next to a snapshot file, which need not exist any more. Blocks.
     /// - Returns: Nil if there is none, or it is damaged.
     /// - Throws: If it cannot be read.
-    public static func beside(_ snapshot: String, disk: any Disk) throws(BackupError) -> SnapshotManifest? {
+    package static func beside(_ snapshot: String, disk: any Disk) throws(BackupError) -> SnapshotManifest? {
         guard snapshot.hasSuffix(SnapshotDirectory.snapshotSuffix) else { return nil }
         let path = snapshot.dropLast(SnapshotDirectory.snapshotSuffix.count) + SnapshotDirectory.manifestSuffix
         do {
@@ -57,7 +57,7 @@ extension SnapshotManifest {
     }
 
     /// The snapshot files that the names in a store's directory stand for, also those of which only the manifest is left.
-    public static func files(among names: [String]) -> [String] {
+    package static func files(among names: [String]) -> [String] {
         let files =
             names.filter { !$0.hasPrefix(".") }.compactMap { name in
                 if name.hasSuffix(SnapshotDirectory.snapshotSuffix) { return name }

@@ -1,49 +1,49 @@
-public import Platform
+package import Platform
 
 /// What is known about one segment of a WAL archive. A segment that is missing has a summary too, without entries.
-public struct SegmentSummary: Sendable, Hashable {
+package struct SegmentSummary: Sendable, Hashable {
     /// Why entries of a segment cannot be read.
-    public struct Damage: Sendable, Hashable {
+    package struct Damage: Sendable, Hashable {
         /// The cause, without the name of the file.
-        public var reason: String
+        package var reason: String
         /// The last entry that the segment is known to have held. Nil if nothing records how many entries are lost.
-        public var lostThrough: UInt64?
+        package var lostThrough: UInt64?
 
-        public init(_ reason: String, lostThrough: UInt64?) {
+        package init(_ reason: String, lostThrough: UInt64?) {
             self.reason = reason
             self.lostThrough = lostThrough
         }
     }
 
     /// The path of the archive's directory, and the name of the segment's file in it.
-    public var directory: String
-    public var name: String
+    package var directory: String
+    package var name: String
     /// The id of the etcd cluster that wrote the entries, hexadecimal.
-    public var clusterID: String
+    package var clusterID: String
     /// The entry before its first, and the last entry that can be read.
-    public var after: UInt64
-    public var last: UInt64
+    package var after: UInt64
+    package var last: UInt64
     /// The entry before the first of the next segment in its directory; nil for the last.
     package var end: UInt64?
     /// What follows `last`, if that is not the next segment or the end of the archive.
-    public var damage: Damage?
+    package var damage: Damage?
     /// The time marks of its readable entries; empty if it has none, or they were not read.
     package var runs: [TimeRun] = []
     /// From the earliest to the latest of them, whether or not the clock was right.
-    public var times: ClosedRange<Timestamp>? {
+    package var times: ClosedRange<Timestamp>? {
         get { self.runs.map(\.first.time).min().map { $0...(self.runs.map(\.last.time).max() ?? $0) } }
         set { self.runs = newValue.map { [TimeRun(through: self.last, $0)] } ?? [] }
     }
     /// Whether time marks are lost, so that entries after `times` can be restored by revision but not by time.
-    public var lacksTimes = false
+    package var lacksTimes = false
     /// Whether the store marks it as having an outage or a jump of the clock.
     package var hasTimeJump = false
     /// When the last entry of each snapshot in this segment was first seen, by the entry's index.
-    public var seenAt: [UInt64: Timestamp] = [:]
+    package var seenAt: [UInt64: Timestamp] = [:]
     /// Whether every record was read and checked. Otherwise the summary comes from file names and time marks.
-    public var isVerified = false
+    package var isVerified = false
     /// The IDs of the recipients that it is encrypted for, if they were looked up.
-    public var recipientIDs: [String] = []
+    package var recipientIDs: [String] = []
     /// The recipients of each piece, if it exists only in pieces. They differ after a change of keys.
     package var pieceRecipientIDs: Set<[String]> = []
     /// Whether it is compressed or encrypted, and was left out when recipients were looked up.
@@ -53,7 +53,7 @@ public struct SegmentSummary: Sendable, Hashable {
     /// The ``BackupFile/coldStorageClass`` of the segment or of its time marks.
     package var coldStorageClass: String?
 
-    public init(directory: String, name: String, clusterID: String, after: UInt64, last: UInt64) {
+    package init(directory: String, name: String, clusterID: String, after: UInt64, last: UInt64) {
         self.directory = directory
         self.name = name
         self.clusterID = clusterID
@@ -61,32 +61,32 @@ public struct SegmentSummary: Sendable, Hashable {
         self.last = last
     }
 
-    public var path: String { "\(self.directory)/\(self.name)" }
+    package var path: String { "\(self.directory)/\(self.name)" }
 }
 
 /// The files of a backup store that restores use.
-public struct StoreContents: Sendable, Hashable {
+package struct StoreContents: Sendable, Hashable {
     /// Oldest first, as ``SnapshotListing`` orders them.
-    public var snapshots: [SnapshotManifest]
+    package var snapshots: [SnapshotManifest]
     /// In any order. A segment appears once for each place that has a copy.
-    public var segments: [SegmentSummary]
+    package var segments: [SegmentSummary]
     /// The names that the store has a pin for, whether or not their snapshots exist.
     package var pinned: Set<String> = []
 
-    public init(snapshots: [SnapshotManifest], segments: [SegmentSummary] = []) {
+    package init(snapshots: [SnapshotManifest], segments: [SegmentSummary] = []) {
         self.snapshots = snapshots
         self.segments = segments
     }
 }
 
 /// Damage that reading the files has found, and that a listing does not show.
-public struct VerificationResults: Sendable, Hashable {
+package struct VerificationResults: Sendable, Hashable {
     /// Why each damaged snapshot cannot be restored, by the snapshot's name.
-    public var damagedSnapshots: [String: String]
+    package var damagedSnapshots: [String: String]
     /// Each replaces the unverified summary of the same file.
-    public var damagedSegments: [SegmentSummary]
+    package var damagedSegments: [SegmentSummary]
 
-    public init(damagedSnapshots: [String: String] = [:], damagedSegments: [SegmentSummary] = []) {
+    package init(damagedSnapshots: [String: String] = [:], damagedSegments: [SegmentSummary] = []) {
         self.damagedSnapshots = damagedSnapshots
         self.damagedSegments = damagedSegments
     }

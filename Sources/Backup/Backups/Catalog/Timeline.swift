@@ -1,32 +1,32 @@
-public import Platform
+package import Platform
 
 /// The backups of one etcd cluster id. Every restore creates a new id, and so begins a new timeline.
 /// The timelines of an external cluster have IDs that the controller chooses.
-public struct Timeline: Sendable, Hashable {
+package struct Timeline: Sendable, Hashable {
     /// Entries of the WAL archive that follow each other without a gap.
-    public struct WALRange: Sendable, Hashable {
+    package struct WALRange: Sendable, Hashable {
         /// The entry before its first, and its last.
-        public var after: UInt64
-        public var last: UInt64
+        package var after: UInt64
+        package var last: UInt64
         /// The usable snapshots that it can be replayed onto, oldest first.
-        public var snapshots: [SnapshotManifest] = []
+        package var snapshots: [SnapshotManifest] = []
         /// The times that can be restored from it, oldest first. Between them, entries can be restored only by revision.
-        public var windows: [ClosedRange<Timestamp>] = []
+        package var windows: [ClosedRange<Timestamp>] = []
         var times = TrustedTimes()
         /// The segments to read, in order, each from the copy that reaches furthest.
-        public var segments: [SegmentSummary] = []
+        package var segments: [SegmentSummary] = []
 
         /// Whether it begins with the cluster's first entry, so that it needs no snapshot. An entry makes at most one
         /// revision, so a snapshot with more revisions than entries has data from before the WAL.
-        public var isFromStart: Bool {
+        package var isFromStart: Bool {
             self.after == 0 && self.last > 0
                 && self.snapshots.first.map { UInt64(clamping: $0.contents.reached - 1) <= $0.lastEntry } != false
         }
     }
 
     /// Data that was backed up or written, and cannot be restored.
-    public struct Gap: Sendable, Hashable {
-        public enum Cause: Sendable, Hashable {
+    package struct Gap: Sendable, Hashable {
+        package enum Cause: Sendable, Hashable {
             /// A file of the WAL archive is damaged, missing or unreadable.
             case damagedArchive
             /// The entries were never archived.
@@ -41,26 +41,26 @@ public struct Timeline: Sendable, Hashable {
             case coldArchive
         }
 
-        public var cause: Cause
+        package var cause: Cause
         /// The last entry before the gap.
-        public var after: UInt64
+        package var after: UInt64
         /// One sentence without its full stop, which names the file.
-        public var message: String
+        package var message: String
     }
 
     /// Hexadecimal.
-    public let clusterID: String
+    package let clusterID: String
     /// Usable snapshots, oldest first.
-    public let snapshots: [SnapshotManifest]
+    package let snapshots: [SnapshotManifest]
     /// Snapshots that cannot be restored, oldest first, and why each cannot, by its name.
-    public let damagedSnapshots: [SnapshotManifest]
+    package let damagedSnapshots: [SnapshotManifest]
     let damageReasons: [String: String]
     /// Intact snapshots that are in cold storage, oldest first.
     package let coldSnapshots: [SnapshotManifest]
     /// The damaged snapshots and those in cold storage, oldest first.
     let unusableSnapshots: [SnapshotManifest]
     /// Oldest first.
-    public private(set) var ranges: [WALRange] = []
+    package private(set) var ranges: [WALRange] = []
     /// All copies of all segments.
     package let segments: [SegmentSummary]
     private let seenAt: [UInt64: Timestamp]
@@ -89,13 +89,13 @@ public struct Timeline: Sendable, Hashable {
     package var allSnapshots: [SnapshotManifest] { self.snapshots + self.unusableSnapshots }
 
     /// The last entry that any file holds or is known to have held.
-    public var lastKnownEntry: UInt64 {
+    package var lastKnownEntry: UInt64 {
         let archived = self.segments.map { max($0.last, $0.damage?.lostThrough ?? 0) }
         return (archived + self.allSnapshots.map(\.lastEntry)).max() ?? 0
     }
 
     /// An upper bound of the revisions in its backups: each entry makes at most one.
-    public var highestRevision: Int64 {
+    package var highestRevision: Int64 {
         let newest = self.allSnapshots.max { $0.lastEntry < $1.lastEntry }
         let entries = Int64(clamping: self.lastKnownEntry - (newest?.lastEntry ?? 0))
         let (sum, overflow) = (newest?.contents.reached ?? 1).addingReportingOverflow(entries)
@@ -103,13 +103,13 @@ public struct Timeline: Sendable, Hashable {
     }
 
     /// The times that can be restored with the WAL archive, oldest first.
-    public var windows: [ClosedRange<Timestamp>] { self.ranges.flatMap(\.windows) }
+    package var windows: [ClosedRange<Timestamp>] { self.ranges.flatMap(\.windows) }
 
     /// Whether the time marks that were read show a wrong clock. Which marks are wrong then depends on all of them.
     package var hasMisdatedEntries: Bool { self.ranges.contains { $0.times.lastMisdated != nil } }
 
     /// The gaps of the WAL archive after the first point that can be restored, oldest first.
-    public var gaps: [Gap] {
+    package var gaps: [Gap] {
         let bases = self.snapshots.map(\.lastEntry) + self.ranges.filter(\.isFromStart).map(\.after)
         guard let first = bases.min() else { return [] }
         let ends = (bases + self.ranges.map(\.last).filter { $0 >= first }).map { self.range(continuing: $0)?.last ?? $0 }
@@ -120,7 +120,7 @@ public struct Timeline: Sendable, Hashable {
 
     /// From when on a snapshot's data is the state of the cluster: when the archive saw its last entry, or else when it was
     /// taken.
-    public func time(of snapshot: SnapshotManifest) -> Timestamp {
+    package func time(of snapshot: SnapshotManifest) -> Timestamp {
         let recorded = self.recordedTime(of: snapshot)
         return self.range(continuing: snapshot.lastEntry)?.times.time(of: snapshot.lastEntry, recorded: recorded) ?? recorded
     }

@@ -1,21 +1,21 @@
-public import Codecs
+package import Codecs
 internal import Platform
 
 /// Reads a snapshot's contents from its bytes as they pass, and checks its pages. Every call blocks.
-public protocol SnapshotScanner: Sendable {
+package protocol SnapshotScanner: Sendable {
     func scan(_ bytes: [UInt8]) throws(BackupError)
     /// Called once, after the last bytes.
     func finish() throws(BackupError) -> SnapshotContents
 }
 
 /// How a snapshot is written when it cannot be read back cheaply, or at all: to a bucket, compressed or encrypted.
-public struct SnapshotStreaming: Sendable {
+package struct SnapshotStreaming: Sendable {
     let encoding: Encoding
     let scanner: any SnapshotScanner
     /// See ``ObservableUpload``.
     package var onUploadProgress: (@Sendable () -> Void)?
 
-    public init(encoding: Encoding, scanner: any SnapshotScanner) {
+    package init(encoding: Encoding, scanner: any SnapshotScanner) {
         self.encoding = encoding
         self.scanner = scanner
     }

@@ -1,15 +1,15 @@
 internal import Codecs
-public import Platform
+package import Platform
 
 /// A compressed or encrypted file as the store has it. This is what can be checked without an identity.
-public struct StoredForm: Sendable, Hashable {
-    public var sizeBytes: Int64
+package struct StoredForm: Sendable, Hashable {
+    package var sizeBytes: Int64
     /// Hexadecimal.
-    public var sha256: String
+    package var sha256: String
     /// The first characters of each public key that it is encrypted for; empty if it is only compressed.
-    public var recipientIDs: [String]
+    package var recipientIDs: [String]
 
-    public init(sizeBytes: Int64, sha256: String, recipientIDs: [String]) {
+    package init(sizeBytes: Int64, sha256: String, recipientIDs: [String]) {
         self.sizeBytes = sizeBytes
         self.sha256 = sha256
         self.recipientIDs = recipientIDs
@@ -35,7 +35,7 @@ public struct StoredForm: Sendable, Hashable {
     }
 
     /// Reads the stored bytes of a file, and compares their size and hash. Blocks.
-    public func verify(_ path: String, _ disk: any Disk) throws(BackupError) {
+    package func verify(_ path: String, _ disk: any Disk) throws(BackupError) {
         let (size, hash): (Int64, [UInt8])
         do { (size, hash) = try disk.stored.digest(of: path) } catch { throw BackupError(error) }
         let found = hexadecimal(hash)

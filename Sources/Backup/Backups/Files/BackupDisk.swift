@@ -1,5 +1,5 @@
 internal import Glibc
-public import Platform
+package import Platform
 internal import Synchronization
 
 /// A disk on which files of buckets can be read too: for paths that begin with `s3://` it asks their store, every other path it
@@ -8,7 +8,7 @@ internal import Synchronization
 /// In a bucket, a directory is what has files below it. Nothing there can be changed through this disk. What was fetched is
 /// kept in a file of the disk that has no name, so that memory stays small. Each byte of an open file is fetched once, however
 /// often and by how many it is read. Of closed files, the last snapshot of each store and 128 MiB of others are kept.
-public struct BackupDisk: Disk {
+package struct BackupDisk: Disk {
     /// The unit of downloads, in bytes.
     package static let blockSize = ScratchBlocks.size
 
@@ -23,7 +23,7 @@ public struct BackupDisk: Disk {
     ///   - scratch: A directory of the disk, made where it is needed, with room for a snapshot and 200 MiB.
     ///   - keeps: For how long, at most, what was fetched is kept after its file was closed. Nil for no time limit, as
     ///     suits a command: then a directory, too, stays as it was when it was first looked at, and is listed once.
-    public init(_ disk: any Disk, stores: any BackupStores, scratch: String, keeps: Duration? = .seconds(300)) {
+    package init(_ disk: any Disk, stores: any BackupStores, scratch: String, keeps: Duration? = .seconds(300)) {
         self.init(disk, stores: stores, scratch: scratch, keeps: keeps, reserve: .standard)
     }
 
@@ -79,13 +79,13 @@ public struct BackupDisk: Disk {
     package func discardDownloads() { self.fetched.removeClosed() }
 
     /// See ``BackupStores/reading(bucketOf:)``.
-    public func reading(bucketOf place: S3Location) -> BackupDisk {
+    package func reading(bucketOf place: S3Location) -> BackupDisk {
         var disk = self
         disk.stores = self.stores.reading(bucketOf: place)
         return disk
     }
 
-    public func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
+    package func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
         guard SnapshotLocation.isInBucket(path) else { return try self.disk.open(path, mode) }
         guard case .read = mode else { throw DiskError("open", path, EROFS) }
         let (files, name) = try self.place(path, "open")
@@ -106,7 +106,7 @@ public struct BackupDisk: Disk {
         return StoredFile(path, self.fetched.open(file, of: files), self.fetched, job: (self.disk as? PacedDisk)?.job)
     }
 
-    public func list(_ path: String) throws(DiskError) -> [String] {
+    package func list(_ path: String) throws(DiskError) -> [String] {
         guard SnapshotLocation.isInBucket(path) else { return try self.disk.list(path) }
         let found = try self.below(try self.place(path, "list"), path, "list")
         guard !found.files.isEmpty else { throw DiskError("list", path, ENOENT) }
@@ -120,7 +120,7 @@ public struct BackupDisk: Disk {
         return names.indices.filter { $0 == 0 || names[$0] != names[$0 - 1] }.map { names[$0] }
     }
 
-    public func stat(_ path: String) throws(DiskError) -> FileInfo? {
+    package func stat(_ path: String) throws(DiskError) -> FileInfo? {
         guard SnapshotLocation.isInBucket(path) else { return try self.disk.stat(path) }
         let place = try self.place(path, "stat")
         do throws(DiskError) {
@@ -140,23 +140,23 @@ public struct BackupDisk: Disk {
         return newest.map { FileInfo(isDirectory: true, size: 0, modified: $0) }
     }
 
-    public func rename(_ from: String, to: String) throws(DiskError) {
+    package func rename(_ from: String, to: String) throws(DiskError) {
         try self.refuse("rename", from)
         try self.refuse("rename", to)
         try self.disk.rename(from, to: to)
     }
 
-    public func remove(_ path: String) throws(DiskError) {
+    package func remove(_ path: String) throws(DiskError) {
         try self.refuse("remove", path)
         try self.disk.remove(path)
     }
 
-    public func makeDirectory(_ path: String) throws(DiskError) {
+    package func makeDirectory(_ path: String) throws(DiskError) {
         try self.refuse("mkdir", path)
         try self.disk.makeDirectory(path)
     }
 
-    public func syncDirectory(_ path: String) throws(DiskError) {
+    package func syncDirectory(_ path: String) throws(DiskError) {
         try self.refuse("fsync", path)
         try self.disk.syncDirectory(path)
     }
@@ -318,10 +318,10 @@ extension DiskError {
     }
 
     /// Whether it is about a file of a backup store that does not answer, and may soon do so again.
-    public var isStoreAway: Bool { self.code == EAGAIN && SnapshotLocation.isInBucket(self.path) }
+    package var isStoreAway: Bool { self.code == EAGAIN && SnapshotLocation.isInBucket(self.path) }
 
     /// What a store said, in its own words, with the error number that comes nearest.
-    public init(_ operation: String, _ path: String, _ error: BackupError) {
+    package init(_ operation: String, _ path: String, _ error: BackupError) {
         let code =
             switch error.code {
             case .notFound: ENOENT

@@ -1,10 +1,10 @@
-public import Platform
+package import Platform
 
 /// The files of a backup store, by name: `orders-20261122T230000Z.snapshot`, `archive/62845eec-0/…`. In a directory, in a
 /// bucket, or in memory. Every call blocks, for as long as a network takes.
 ///
 /// A name is relative, of parts between single `/`, none of which is `.` or `..`. No file's name is the directory of another's.
-public protocol BackupFiles: Sendable {
+package protocol BackupFiles: Sendable {
     /// What the URI of a file begins with, without a `/` at its end: `file:///srv/backups`, `s3://bucket/prefix`.
     var uri: String { get }
     /// A guarantee that this store was found not to give, as text for people; nil if none is known.
@@ -46,9 +46,9 @@ public protocol BackupFiles: Sendable {
 }
 
 extension BackupFiles {
-    public var limitation: String? { nil }
+    package var limitation: String? { nil }
 
-    public func entries(_ folder: String) throws(BackupError) -> [BackupFile] {
+    package func entries(_ folder: String) throws(BackupError) -> [BackupFile] {
         var entries: [BackupFile] = []
         for file in try self.list(folder) {
             guard let slash = file.name.utf8.dropFirst(folder.utf8.count).firstIndex(of: UInt8(ascii: "/")) else {
@@ -63,13 +63,13 @@ extension BackupFiles {
     }
 
     /// Without locks, a writer is taken for dead after a day.
-    public func removeLeftovers(_ files: [BackupFile], of mark: BackupFile, newest: Timestamp) throws(BackupError) {
+    package func removeLeftovers(_ files: [BackupFile], of mark: BackupFile, newest: Timestamp) throws(BackupError) {
         guard (files + [mark]).allSatisfy({ newest - $0.modified > .seconds(86_400) }) else { return }
         try self.remove((files + [mark]).map(\.name))
     }
 
     /// Without renames, a file says that the folder beside it is being removed.
-    public func retire(_ folder: String) throws(BackupError) {
+    package func retire(_ folder: String) throws(BackupError) {
         let place = try FileName(checking: String(folder.dropLast()))
         try self.put("\(place.folder)\(place.removed)", Array("\(place.leaf) is being removed\n".utf8), if: .always)
     }
@@ -100,7 +100,7 @@ extension BackupFiles {
     }
 
     /// For stores that cannot make a read depend on the tag: looks at the file again afterwards.
-    public func read(_ file: BackupFile, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+    package func read(_ file: BackupFile, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
         let result = Result { () throws(BackupError) in try self.read(file.name, at: offset, count: count) }
         // Where it has changed, that is why a part of it is missing.
         guard try self.stat(file.name)?.tag == file.tag else { throw .changed("\(self.uri)/\(file.name)") }
@@ -110,22 +110,22 @@ extension BackupFiles {
 
 extension BackupError {
     /// A file is not the one any more of which the first part was read.
-    public static func changed(_ uri: String) -> BackupError {
+    package static func changed(_ uri: String) -> BackupError {
         BackupError(.conflict, at: uri, "the file was changed or removed while it was read; try again")
     }
 }
 
 /// A file of a store.
-public struct BackupFile: Sendable, Hashable {
-    public var name: String
-    public var size: Int64
-    public var modified: Timestamp
+package struct BackupFile: Sendable, Hashable {
+    package var name: String
+    package var size: Int64
+    package var modified: Timestamp
     /// Differs whenever the contents do. Nothing else can be read from it. Empty where the store tells nothing of the file.
-    public var tag: String
+    package var tag: String
     /// The storage class, if the file cannot be read until it is restored from cold storage. Only listings have it.
     package var coldStorageClass: String?
 
-    public init(name: String, size: Int64, modified: Timestamp, tag: String) {
+    package init(name: String, size: Int64, modified: Timestamp, tag: String) {
         self.name = name
         self.size = size
         self.modified = modified
@@ -134,7 +134,7 @@ public struct BackupFile: Sendable, Hashable {
 }
 
 /// When a file may be written.
-public enum PutCondition: Sendable, Hashable {
+package enum PutCondition: Sendable, Hashable {
     case always
     /// There must be none of the name.
     case absent
@@ -143,7 +143,7 @@ public enum PutCondition: Sendable, Hashable {
 }
 
 /// A large file on its way. Bytes are taken in order.
-public protocol BackupUpload: AnyObject, Sendable {
+package protocol BackupUpload: AnyObject, Sendable {
     func write(_ bytes: [UInt8]) throws(BackupError)
     /// Makes it durable, and gives it its name.
     /// - Throws: ``BackupError/Code/conflict`` where there is a file of the name.
@@ -153,13 +153,13 @@ public protocol BackupUpload: AnyObject, Sendable {
 }
 
 /// The directory or bucket of a backup store.
-public enum BackupLocation: Sendable, Hashable {
+package enum BackupLocation: Sendable, Hashable {
     /// An absolute path.
     case directory(String)
     case s3(S3Location)
 
     /// What paths of its files begin with, for a ``BackupDisk``: `/srv/backups` or `s3://bucket/prefix`.
-    public var path: String {
+    package var path: String {
         switch self {
         case .directory(let path): path
         case .s3(let place): place.uri
@@ -167,17 +167,17 @@ public enum BackupLocation: Sendable, Hashable {
     }
 
     /// Nil for a directory. A bucket may be slow or away, and locks nothing.
-    public var bucketKind: BucketKind? {
+    package var bucketKind: BucketKind? {
         switch self {
         case .directory: nil
         case .s3: .s3
         }
     }
 
-    public var isInBucket: Bool { self.bucketKind != nil }
+    package var isInBucket: Bool { self.bucketKind != nil }
 
     /// A store that only a URI names. Its endpoint and keys come from the environment.
-    public init(_ kind: BucketKind, bucket: String, prefix: String) {
+    package init(_ kind: BucketKind, bucket: String, prefix: String) {
         switch kind {
         case .s3: self = .s3(S3Location(bucket: bucket, prefix: prefix))
         }
@@ -185,8 +185,8 @@ public enum BackupLocation: Sendable, Hashable {
 }
 
 /// A bucket, a prefix in it, and the endpoint and credentials to use.
-public struct S3Location: Sendable, Hashable {
-    public enum Addressing: String, Sendable, Hashable, CaseIterable {
+package struct S3Location: Sendable, Hashable {
+    package enum Addressing: String, Sendable, Hashable, CaseIterable {
         /// `https://host/bucket/name`
         case path = "Path"
         /// `https://bucket.host/name`
@@ -194,30 +194,30 @@ public struct S3Location: Sendable, Hashable {
     }
 
     /// `https://s3.eu-central-1.amazonaws.com`, `http://127.0.0.1:9000`; empty for the one of AWS in the region.
-    public var endpoint: String
-    public var bucket: String
+    package var endpoint: String
+    package var bucket: String
     /// Without `/` at either end; may be empty.
-    public var prefix: String
+    package var prefix: String
     /// Empty where it is not known: the store tells it.
-    public var region: String
+    package var region: String
     /// A file in the form of `~/.aws/credentials`; nil for the usual variables of the environment, and then that file.
-    public var credentialsFile: String?
+    package var credentialsFile: String?
     /// In place of `credentialsFile`.
-    public var credentialsSecret: SecretName?
+    package var credentialsSecret: SecretName?
     /// Nil for what suits the endpoint.
-    public var addressing: Addressing?
+    package var addressing: Addressing?
     /// PEM. Nil for the authorities that the system trusts.
-    public var caFile: String?
+    package var caFile: String?
     /// Instead of `caFile`: a Secret with the key `ca.crt`.
     package var caSecret: SecretName?
     /// The value of `x-amz-server-side-encryption`; nil leaves it to the bucket.
-    public var serverSideEncryption: String?
+    package var serverSideEncryption: String?
     /// The KMS key for `aws:kms`; nil for the account's default key.
-    public var kmsKeyID: String?
+    package var kmsKeyID: String?
     /// Set for a read-only view of a versioned bucket as it was at this time.
     package var asOf: Timestamp?
 
-    public init(
+    package init(
         endpoint: String = "", bucket: String, prefix: String = "", region: String = "", credentialsFile: String? = nil,
         addressing: Addressing? = nil, caFile: String? = nil
     ) {
@@ -231,26 +231,26 @@ public struct S3Location: Sendable, Hashable {
     }
 
     /// `s3://bucket/prefix`, or `s3://bucket@TIME/prefix` for a view as of a time.
-    public var uri: String {
+    package var uri: String {
         "s3://\(self.bucket)\(self.asOf.map(SnapshotLocation.timeSuffix) ?? "")\(self.prefix.isEmpty ? "" : "/")\(self.prefix)"
     }
 }
 
 /// A Secret in Kubernetes.
-public struct SecretName: Sendable, Hashable, CustomStringConvertible {
-    public var namespace: String
-    public var name: String
+package struct SecretName: Sendable, Hashable, CustomStringConvertible {
+    package var namespace: String
+    package var name: String
 
-    public init(namespace: String, name: String) {
+    package init(namespace: String, name: String) {
         self.namespace = namespace
         self.name = name
     }
 
-    public var description: String { "the Secret \(self.namespace)/\(self.name)" }
+    package var description: String { "the Secret \(self.namespace)/\(self.name)" }
 }
 
 /// Opens stores. One for the whole program, so that each store has one client.
-public protocol BackupStores: Sendable {
+package protocol BackupStores: Sendable {
     func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles
     /// The store that a URI such as `s3://bucket/prefix/x.snapshot` points into: one that was opened before, else one that the
     /// environment describes. With the file's name in it.
@@ -262,9 +262,9 @@ public protocol BackupStores: Sendable {
 }
 
 extension BackupStores {
-    public func reading(bucketOf place: S3Location) -> any BackupStores { self }
+    package func reading(bucketOf place: S3Location) -> any BackupStores { self }
 
-    public func secret(_ name: SecretName) throws(BackupError) -> [String: String] { throw .noKubernetes(name) }
+    package func secret(_ name: SecretName) throws(BackupError) -> [String: String] { throw .noKubernetes(name) }
 }
 
 extension BackupError {

@@ -1,5 +1,5 @@
 internal import Glibc
-public import Platform
+package import Platform
 internal import Synchronization
 
 /// The files of a backup store in a directory of this machine. Several processes may use one.
@@ -9,7 +9,7 @@ internal import Synchronization
 ///
 /// `.NAME.tmp` may also be put by that name. Then it is locked from there on, until `NAME` is put or `.NAME.tmp` is removed,
 /// and shows that its writer lives.
-public struct DirectoryFiles: BackupFiles {
+package struct DirectoryFiles: BackupFiles {
     /// Absolute.
     let path: String
     let disk: any Disk
@@ -23,7 +23,7 @@ public struct DirectoryFiles: BackupFiles {
     /// - Parameters:
     ///   - path: Created with the first file. A relative path starts at the current directory.
     ///   - freeBytes: The free bytes at a path; nil where that is not known.
-    public init(
+    package init(
         path: String, disk: any Disk, freeBytes: @escaping @Sendable (_ path: String) -> Int64? = Platform.freeBytes(at:)
     ) {
         self.path = SnapshotLocation.absolute(path)
@@ -32,13 +32,13 @@ public struct DirectoryFiles: BackupFiles {
         self.reserve = .store(freeBytes: freeBytes)
     }
 
-    public var uri: String { SnapshotLocation(path: self.path).uri }
+    package var uri: String { SnapshotLocation(path: self.path).uri }
 
-    public func freeBytes() -> Int64? { self.free(self.path) }
+    package func freeBytes() -> Int64? { self.free(self.path) }
 
     // MARK: Reading
 
-    public func list(_ prefix: String) throws(BackupError) -> [BackupFile] {
+    package func list(_ prefix: String) throws(BackupError) -> [BackupFile] {
         var files: [BackupFile] = []
         var folders = [FileName(prefix).folder]
         while let folder = folders.popLast() {
@@ -53,7 +53,7 @@ public struct DirectoryFiles: BackupFiles {
         return files.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
     }
 
-    public func entries(_ folder: String) throws(BackupError) -> [BackupFile] {
+    package func entries(_ folder: String) throws(BackupError) -> [BackupFile] {
         guard folder.isEmpty, let expected, !expected.isKnown else { return try self.contents(of: folder) }
         // The volume may be mounted or unmounted between any two calls.
         try expected.requirePresence(on: self.disk)
@@ -86,7 +86,7 @@ public struct DirectoryFiles: BackupFiles {
         }
     }
 
-    public func stat(_ name: String) throws(BackupError) -> BackupFile? {
+    package func stat(_ name: String) throws(BackupError) -> BackupFile? {
         try self.reporting { () throws(DiskError) in try self.info(name) }
     }
 
@@ -95,7 +95,7 @@ public struct DirectoryFiles: BackupFiles {
         return BackupFile(name: name, info)
     }
 
-    public func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+    package func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
         try self.reporting { () throws(DiskError) in
             let file = try self.disk.open(self.path(name), .read)
             defer { try? file.close() }
@@ -106,7 +106,7 @@ public struct DirectoryFiles: BackupFiles {
     // MARK: Small files
 
     @discardableResult
-    public func put(_ name: String, _ bytes: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
+    package func put(_ name: String, _ bytes: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
         let place = try FileName(checking: name)
         if place.isHeld { return try self.hold(place, bytes, condition) }
         if place.isArchivedWAL { try self.reserve.requireSpace(for: Int64(bytes.count), inStore: self.path) }
@@ -222,7 +222,7 @@ public struct DirectoryFiles: BackupFiles {
 
     // MARK: Large files
 
-    public func upload(_ name: String) throws(BackupError) -> any BackupUpload {
+    package func upload(_ name: String) throws(BackupError) -> any BackupUpload {
         let place = try FileName(checking: name)
         guard let file = try self.lock(self.path(place.partial), attempts: 3) else {
             throw BackupError(.refused, "\(name): is being written by another writer")
@@ -239,7 +239,7 @@ public struct DirectoryFiles: BackupFiles {
 
     // MARK: Removal
 
-    public func remove(_ names: [String]) throws(BackupError) {
+    package func remove(_ names: [String]) throws(BackupError) {
         for name in names {
             let place = try FileName(checking: name)
             // The lock goes after the file, so that no other process finds it unlocked.
@@ -255,7 +255,7 @@ public struct DirectoryFiles: BackupFiles {
         }
     }
 
-    public func sweep() throws(BackupError) {
+    package func sweep() throws(BackupError) {
         let names = try self.entries("").map(\.name)
         for name in names where name.hasPrefix(".") && (name.hasSuffix(".partial") || name.hasSuffix(".tmp")) {
             // The staged manifest speaks for a snapshot, too, and goes after it.
@@ -264,14 +264,14 @@ public struct DirectoryFiles: BackupFiles {
         }
     }
 
-    public func removeLeftovers(_ files: [BackupFile], of mark: BackupFile, newest: Timestamp) throws(BackupError) {
+    package func removeLeftovers(_ files: [BackupFile], of mark: BackupFile, newest: Timestamp) throws(BackupError) {
         try self.ifLeft(mark.name) { () throws(BackupError) in
             try self.remove(files.map(\.name))
             try self.reporting(self.removal(of: mark.name))
         }
     }
 
-    public func retire(_ folder: String) throws(BackupError) {
+    package func retire(_ folder: String) throws(BackupError) {
         let place = try FileName(checking: String(folder.dropLast()))
         try self.reporting { () throws(DiskError) in
             try self.disk.rename(self.path(place.name), to: self.path("\(place.folder)\(place.removed)"))

@@ -3,7 +3,7 @@ package import Platform
 extension StoreWriter {
     /// Checks that the store was not taken from this writer. Blocks.
     /// - Throws: ``BackupError/Code/refused`` if it was.
-    public func requireOwnership(of files: any BackupFiles) throws(BackupError) {
+    package func requireOwnership(of files: any BackupFiles) throws(BackupError) {
         try self.requireOwnership(of: files, isClaimRequired: false)
     }
 
@@ -23,7 +23,7 @@ extension StoreWriter {
 }
 
 extension BackupError {
-    public init(_ conflict: OwnershipConflict, in store: String) {
+    package init(_ conflict: OwnershipConflict, in store: String) {
         self.init(.refused, "\(store): not written, because \(conflict)")
     }
 }

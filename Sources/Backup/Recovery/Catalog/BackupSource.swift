@@ -1,25 +1,25 @@
-public import Backups
+package import Backups
 internal import EtcdFiles
 internal import EtcdWire
-public import Platform
-public import WALArchive
+package import Platform
+package import WALArchive
 
 /// Backups as the source of a restore: snapshots and WAL archives, among which the ``BackupCatalog`` chooses.
-public struct BackupSource: Sendable, Hashable {
+package struct BackupSource: Sendable, Hashable {
     /// Oldest first, then those without a manifest, which have no place in the chain.
-    public var snapshots: [SnapshotManifest]
+    package var snapshots: [SnapshotManifest]
     /// Directories that hold WAL archives, such as `/srv/backups/archive`. Several may have copies of one archive. A
     /// spool must come after its backup store.
-    public var archiveRoots: [String]
+    package var archiveRoots: [String]
     /// The clusters whose archives are read, hexadecimal; nil for all.
-    public var clusterIDs: Set<String>?
+    package var clusterIDs: Set<String>?
     /// The cluster that counts as the newest, and that the other sources of the restore belong to.
-    public var currentClusterID: String?
-    public var results = VerificationResults()
+    package var currentClusterID: String?
+    package var results = VerificationResults()
     /// Whether the target `latest` includes the WAL archive. Otherwise it is the newest usable snapshot alone.
-    public var replaysArchive = true
+    package var replaysArchive = true
     /// Whether a damaged snapshot may be skipped for an older one even if data is lost by that. For callers that show a plan.
-    public var skipsDamagedSnapshots = false
+    package var skipsDamagedSnapshots = false
     /// See ``ArchiveInventory/skipsUnreadableFiles``.
     var skipsUnreadableFiles = false
     /// See ``StoreContents/pinned``.
@@ -29,13 +29,13 @@ public struct BackupSource: Sendable, Hashable {
     /// The first error that made a file unusable, which says more than "nothing to restore from".
     var firstError: RecoveryError?
 
-    public init(snapshots: [SnapshotManifest], archiveRoots: [String]) {
+    package init(snapshots: [SnapshotManifest], archiveRoots: [String]) {
         self.snapshots = snapshots
         self.archiveRoots = archiveRoots
     }
 
     /// Reads the manifests of a whole backup store; nil if the path is anything else. Blocks.
-    public init?(store path: String, disk: any Disk) throws(RecoveryError) {
+    package init?(store path: String, disk: any Disk) throws(RecoveryError) {
         let path = RecoverySource.withoutTrailingSlash(path)
         guard let names = try Self.names(inStore: path, disk) else { return nil }
         self.init(snapshots: [], archiveRoots: names.contains("archive") ? ["\(path)/archive"] : [])
@@ -73,7 +73,7 @@ public struct BackupSource: Sendable, Hashable {
     }
 
     /// Whether a path is a backup store, and not a member's data or a directory of segments. Blocks.
-    public static func isStore(_ path: String, disk: any Disk) throws(RecoveryError) -> Bool {
+    package static func isStore(_ path: String, disk: any Disk) throws(RecoveryError) -> Bool {
         try self.names(inStore: RecoverySource.withoutTrailingSlash(path), disk) != nil
     }
 
@@ -104,10 +104,10 @@ public struct BackupSource: Sendable, Hashable {
     }
 
     /// The names of the clusters that have snapshots here, sorted: several in a store that is shared.
-    public var clusterNames: [String] { Set(self.snapshots.map(\.labels.cluster)).subtracting([""]).sorted() }
+    package var clusterNames: [String] { Set(self.snapshots.map(\.labels.cluster)).subtracting([""]).sorted() }
 
     /// Leaves out the backups of all clusters with other names.
-    public mutating func select(cluster name: String) {
+    package mutating func select(cluster name: String) {
         guard self.clusterNames != [name] else { return }
         self.removeSnapshots { $0.labels.cluster != name }
     }
@@ -151,7 +151,7 @@ public struct BackupSource: Sendable, Hashable {
     }
 
     /// The inventory that reads this source's archives.
-    public func inventory(on disk: any Disk) -> ArchiveInventory {
+    package func inventory(on disk: any Disk) -> ArchiveInventory {
         var inventory = ArchiveInventory(disk: disk, snapshots: self.snapshots, roots: self.archiveRoots) {
             segment, disk throws(BackupError) in
             do throws(RecoveryError) {

@@ -1,15 +1,15 @@
-public import Backups
-public import Platform
+package import Backups
+package import Platform
 internal import WALArchive
 
 /// Builds the ``BackupCatalog`` of a source, and keeps it current as files are verified. Every call blocks; nothing in the
 /// store is changed.
-public struct CatalogReader {
-    public private(set) var catalog = BackupCatalog(StoreContents(snapshots: []))
-    public private(set) var contents: StoreContents
-    public private(set) var results: VerificationResults
+package struct CatalogReader {
+    package private(set) var catalog = BackupCatalog(StoreContents(snapshots: []))
+    package private(set) var contents: StoreContents
+    package private(set) var results: VerificationResults
     /// Why archive roots could not be listed. Other copies of their archives are used.
-    public private(set) var unreadableRoots: [BackupError] = []
+    package private(set) var unreadableRoots: [BackupError] = []
     /// The first error that made a file unusable.
     private(set) var firstError: RecoveryError?
     /// Why a snapshot could not be read. The catalog offers paths without it, but it is not known to be damaged.
@@ -24,7 +24,7 @@ public struct CatalogReader {
     private var dated: Set<String> = []
 
     /// - Parameter comparesManifests: See ``ArchiveInventory/compareWithManifests(_:)``.
-    public init(_ source: BackupSource, disk: any Disk, comparesManifests: Bool = false, progress: ProgressReport? = nil) {
+    package init(_ source: BackupSource, disk: any Disk, comparesManifests: Bool = false, progress: ProgressReport? = nil) {
         self.inventory = source.inventory(on: disk)
         self.progress = progress
         self.results = source.results

@@ -1,36 +1,36 @@
-public import Backups
+package import Backups
 internal import EtcdWire
 internal import KubernetesStorage
-public import Platform
+package import Platform
 
 /// The differences of keys between two revisions, of one source or of two. Writes nothing into the sources. Every call blocks;
 /// memory grows with the number of keys that are compared.
-public struct Diff: Sendable {
+package struct Diff: Sendable {
     /// What one key became.
-    public struct Change: Sendable, Hashable {
-        public var key: [UInt8]
+    package struct Change: Sendable, Hashable {
+        package var key: [UInt8]
         /// Nil where the key was not there; not both.
-        public var from: KeyState?
-        public var to: KeyState?
+        package var from: KeyState?
+        package var to: KeyState?
         /// The revision that deleted the key last, as far as the history of the later state goes back.
-        public var deletedAt: Int64?
+        package var deletedAt: Int64?
 
-        public var word: String {
+        package var word: String {
             self.from == nil ? "added" : self.to == nil ? "deleted" : "changed"
         }
     }
 
-    public private(set) var from: DiffPoint
-    public private(set) var to: DiffPoint
+    package private(set) var from: DiffPoint
+    package private(set) var to: DiffPoint
     /// The revisions that were compared.
-    public let fromRevision: Int64
-    public let toRevision: Int64
+    package let fromRevision: Int64
+    package let toRevision: Int64
     /// By key.
-    public let changes: [Change]
+    package let changes: [Change]
     /// For each key that is missing in both states, the revision that deleted it, as far as the history goes back.
     let deletedBefore: [Int64]
     /// Leases that are there in the later state.
-    public let leases: Set<Int64>
+    package let leases: Set<Int64>
     /// How many of the compared keys the later state has.
     let existingCount: Int
     private let old: PastState
@@ -38,7 +38,7 @@ public struct Diff: Sendable {
     /// - Parameters:
     ///   - keys: Which keys are compared.
     ///   - scratch: A directory for copies that a log is applied to; made where needed, and the caller's to remove.
-    public static func run(
+    package static func run(
         from: DiffPoint, to: DiffPoint, keys: KeyRange = KeyRange(prefix: []), scratch: String, disk: any Disk,
         progress: ProgressReport? = nil
     ) throws(RecoveryError) -> Diff {
@@ -80,7 +80,7 @@ public struct Diff: Sendable {
     // MARK: Bringing back
 
     /// What becomes of a change when missing keys are brought back.
-    public enum Fate: Sendable, Hashable {
+    package enum Fate: Sendable, Hashable {
         /// The key is missing, and comes back.
         case comesBack
         /// The key is missing, and would be in any case: it was on a lease that has ended.
@@ -91,14 +91,14 @@ public struct Diff: Sendable {
         case staysNew
     }
 
-    public func fate(of change: Change) -> Fate {
+    package func fate(of change: Change) -> Fate {
         guard let state = change.from else { return .staysNew }
         guard change.to == nil else { return .staysChanged }
         return state.lease == 0 || self.leases.contains(state.lease) ? .comesBack : .leaseEnded
     }
 
     /// Which changes are taken back.
-    public enum Extent: Sendable, Hashable {
+    package enum Extent: Sendable, Hashable {
         /// Keys that are missing come back. Nothing is overwritten or deleted.
         case missing
         /// The same, with keys whose lease has ended: they come back without one.
@@ -116,11 +116,11 @@ public struct Diff: Sendable {
     }
 
     /// What is to be known of writes.
-    public struct WriteNotes: Sendable, Hashable {
+    package struct WriteNotes: Sendable, Hashable {
         /// Keys that hung on leases that are not there any more, and are brought back without.
-        public var withoutLease: [[UInt8]] = []
+        package var withoutLease: [[UInt8]] = []
         /// How many changes are not taken back.
-        public var leftOut: [Fate: Int] = [:]
+        package var leftOut: [Fate: Int] = [:]
     }
 
     /// The transactions that bring keys of `from` back into the live cluster, whose state is `to`: one for each key, so that
@@ -129,7 +129,7 @@ public struct Diff: Sendable {
     /// Each is a `TxnRequest` as etcd's JSON gateway takes it, `POST /v3/kv/txn`: a compare of the key's mod revision, and a
     /// put or a deletion.
     @discardableResult
-    public func writes(_ extent: Extent = .missing, _ body: (Node) -> Void) throws(RecoveryError) -> WriteNotes {
+    package func writes(_ extent: Extent = .missing, _ body: (Node) -> Void) throws(RecoveryError) -> WriteNotes {
         var notes = WriteNotes()
         var taken: [Change] = []
         for change in self.changes {
@@ -189,7 +189,7 @@ public struct Diff: Sendable {
     private static func base64(_ bytes: [UInt8]) -> Node { .string(Base64.encode(bytes)) }
 
     /// What `diff -o json` gives.
-    public var node: Node {
+    package var node: Node {
         .mapping([
             "from": .mapping(["path": .string(self.from.path), "revision": .int(self.fromRevision)]),
             "to": .mapping(["path": .string(self.to.path), "revision": .int(self.toRevision)]),

@@ -5,20 +5,20 @@ internal import EtcdWire
 internal import Platform
 
 /// A moment of a source: `PATH`, or `PATH@REVISION`.
-public struct DiffPoint: Sendable, Hashable, CustomStringConvertible {
-    public var path: String
+package struct DiffPoint: Sendable, Hashable, CustomStringConvertible {
+    package var path: String
     /// Nil for all that the source holds.
-    public var revision: Int64?
+    package var revision: Int64?
     /// The cluster whose backups are meant, if the path is a shared store.
     package var clusterName: String?
 
-    public init(_ path: String, revision: Int64? = nil) {
+    package init(_ path: String, revision: Int64? = nil) {
         self.path = path
         self.revision = revision
     }
 
     /// Reads `PATH` or `PATH@REVISION`.
-    public init(parsing text: String) {
+    package init(parsing text: String) {
         if let at = text.lastIndex(of: "@"), let revision = Int64(text[text.index(after: at)...]), revision > 0 {
             self.init(String(text[..<at]), revision: revision)
         } else {
@@ -26,17 +26,17 @@ public struct DiffPoint: Sendable, Hashable, CustomStringConvertible {
         }
     }
 
-    public var description: String { self.revision.map { "\(self.path)@\($0)" } ?? self.path }
+    package var description: String { self.revision.map { "\(self.path)@\($0)" } ?? self.path }
 }
 
 /// What one key was at a moment.
-public struct KeyState: Sendable, Hashable {
-    public var createRevision: Int64
-    public var modRevision: Int64
-    public var version: Int64
-    public var lease: Int64
+package struct KeyState: Sendable, Hashable {
+    package var createRevision: Int64
+    package var modRevision: Int64
+    package var version: Int64
+    package var lease: Int64
     /// Bytes of the value.
-    public var size: Int
+    package var size: Int
     /// The first half of the value's SHA-256.
     var digest: [UInt64]
     /// The row's key.

@@ -1,70 +1,70 @@
-public import Backups
+package import Backups
 internal import Codecs
 internal import KubernetesStorage
-public import Platform
+package import Platform
 
 /// The keys of a running cluster that were there at a moment and are missing now. They come back as they were; nothing that is
 /// there is touched.
 ///
 /// A snapshot of the cluster as it is now says what is missing, and often has the moment in its history. Where that was
 /// compacted, backups and the archived log lead back. Every call blocks; memory grows with the number of keys in the range.
-public struct Undeletion: Sendable {
-    public struct Question: Sendable, Hashable {
-        public var keys: KeyRange
+package struct Undeletion: Sendable {
+    package struct Question: Sendable, Hashable {
+        package var keys: KeyRange
         /// The last one here means the state of the backups alone, without the archive.
-        public var target: RestoreTarget
+        package var target: RestoreTarget
         /// Brings back keys whose lease has ended, too, without a lease.
-        public var takesEndedLeases = false
+        package var takesEndedLeases = false
         /// Leaves keys away that a later revision deleted; nil for none.
-        public var deletedUntil: Int64?
+        package var deletedUntil: Int64?
         /// Which backup was named, if one was: an approval is for this one alone.
-        public var source = ""
+        package var source = ""
         /// See ``HistoryInput/replicaDirectory``.
         package var replicaDirectory: String?
 
-        public init(_ keys: KeyRange, at target: RestoreTarget) {
+        package init(_ keys: KeyRange, at target: RestoreTarget) {
             self.keys = keys
             self.target = target
         }
     }
 
     /// A key that was there at the moment.
-    public struct Key: Sendable, Hashable {
-        public var key: [UInt8]
+    package struct Key: Sendable, Hashable {
+        package var key: [UInt8]
         /// Bytes of its value.
-        public var size: Int
+        package var size: Int
         /// The revision that wrote it.
-        public var revision: Int64
+        package var revision: Int64
         /// The revision that deleted it; nil where that was compacted.
-        public var deletedAt: Int64?
+        package var deletedAt: Int64?
         /// The lease that it hangs on again; 0 for none.
-        public var lease: Int64
+        package var lease: Int64
         /// Whether it hung on a lease that has ended.
-        public var hadEndedLease: Bool
+        package var hadEndedLease: Bool
         fileprivate var state: KeyState
     }
 
     /// What comes back, by key.
-    public private(set) var missing: [Key] = []
+    package private(set) var missing: [Key] = []
     /// Missing keys that must not be written, with the reason for each.
     package private(set) var heldBack: [(key: Key, reason: String)] = []
     /// Stay away, because their lease has ended.
-    public private(set) var ended: [Key] = []
+    package private(set) var ended: [Key] = []
     /// Stay away, because a later revision deleted them than was asked for.
-    public private(set) var deletedLater: [Key] = []
+    package private(set) var deletedLater: [Key] = []
     /// Were deleted and written again since, with another value, and stay as they are.
-    public private(set) var writtenAgain: [Key] = []
+    package private(set) var writtenAgain: [Key] = []
     /// How many keys were changed since, without having been deleted, and how many are new: they stay as they are.
-    public private(set) var changed = 0
-    public private(set) var new = 0
+    package private(set) var changed = 0
+    package private(set) var new = 0
     /// Keys of the range that are missing and were not there at the moment either, and the revision that deleted the last of
     /// them: an earlier moment brings them back.
-    public private(set) var deletedBefore: (count: Int, last: Int64) = (0, 0)
+    package private(set) var deletedBefore: (count: Int, last: Int64) = (0, 0)
     /// The revision of the moment, and how it was found: a sentence each.
-    public let revision: Int64
-    public let reasons: [String]
+    package let revision: Int64
+    package let reasons: [String]
     /// The revision at which the cluster was looked at.
-    public let seenRevision: Int64
+    package let seenRevision: Int64
     /// All keys at the point in time, also those outside the range.
     package let earlierState: PastState
     private let question: Question
@@ -78,7 +78,7 @@ public struct Undeletion: Sendable {
     /// Looks for the moment in the history that the cluster itself has.
     /// - Parameter snapshot: The cluster as it is now.
     /// - Returns: Nil where its history does not go back so far, or does not know the moment.
-    public static func fromHistory(
+    package static func fromHistory(
         _ question: Question, of snapshot: String, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> Undeletion? {
         let history = try HistoryReader(HistoryInput(), liveSnapshot: snapshot, scratch: "", disk: disk)
@@ -114,7 +114,7 @@ public struct Undeletion: Sendable {
     ///   - snapshot: The cluster as it is now.
     ///   - sources: As a restore takes them, with `backups`.
     ///   - scratch: Made, and the caller's to remove once nothing is brought back any more.
-    public static func fromBackups(
+    package static func fromBackups(
         _ question: Question, of snapshot: String, sources: [String], backups: BackupSource? = nil, scratch: String,
         disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> Undeletion {
@@ -188,13 +188,13 @@ public struct Undeletion: Sendable {
     // MARK: Approval
 
     /// Names what would be written, for an approval: `MOMENT-SEEN-QUESTION-WRITES`, the last two as hashes.
-    public var list: String {
+    package var list: String {
         "\(self.revision)-\(self.seenRevision)-\(self.questionHash)-\(self.writesHash)"
     }
 
     /// Whether nothing would be written but what a list had that was made before: all of it, or less, since some keys were
     /// written again, or came back, meanwhile.
-    public func isPart(of list: String) -> Bool {
+    package func isPart(of list: String) -> Bool {
         let parts = list.split(separator: "-")
         guard parts.count == 4, parts[2] == self.questionHash else { return false }
         if parts[3] == self.writesHash { return true }
@@ -231,7 +231,7 @@ public struct Undeletion: Sendable {
     }
 
     /// Reads the values of some of the keys.
-    public func values(of keys: some Sequence<Key>) throws(RecoveryError) -> [[UInt8]] {
+    package func values(of keys: some Sequence<Key>) throws(RecoveryError) -> [[UInt8]] {
         try self.diff.values(keys.map(\.state))
     }
 }

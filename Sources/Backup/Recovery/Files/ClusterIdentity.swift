@@ -6,21 +6,21 @@ internal import Store
 /// The ids that etcd computes for a new cluster, and its members as etcd writes them down.
 ///
 /// Formats: etcd, `server/etcdserver/api/membership`.
-public struct ClusterIdentity: Sendable, Hashable {
-    public struct Member: Sendable, Hashable {
-        public var id: UInt64
-        public var name: String
+package struct ClusterIdentity: Sendable, Hashable {
+    package struct Member: Sendable, Hashable {
+        package var id: UInt64
+        package var name: String
         /// Sorted.
-        public var peerURLs: [String]
+        package var peerURLs: [String]
     }
 
-    public var clusterID: UInt64
+    package var clusterID: UInt64
     /// The member whose directory is made.
-    public var memberID: UInt64
+    package var memberID: UInt64
     /// By id.
-    public var members: [Member]
+    package var members: [Member]
 
-    public init(_ cluster: NewCluster) {
+    package init(_ cluster: NewCluster) {
         self.members = cluster.members
             .map { member in
                 let urls = member.peerURLs.sorted()
@@ -74,25 +74,25 @@ extension ClusterIdentity.Member {
 
 /// The cluster that the restored directory begins. Its members get new ids, and it gets a new cluster id, from their peer URLs
 /// and the token. With several members, the cluster id also depends on the restored data.
-public struct NewCluster: Sendable, Hashable {
+package struct NewCluster: Sendable, Hashable {
     /// A member's name, and the URLs at which other members reach it.
-    public struct Member: Sendable, Hashable {
-        public var name: String
-        public var peerURLs: [String]
+    package struct Member: Sendable, Hashable {
+        package var name: String
+        package var peerURLs: [String]
 
-        public init(name: String, peerURLs: [String]) {
+        package init(name: String, peerURLs: [String]) {
             self.name = name
             self.peerURLs = peerURLs
         }
     }
 
     /// The member whose data directory is made.
-    public var name: String
-    public var members: [Member]
-    public var token: String
+    package var name: String
+    package var members: [Member]
+    package var token: String
 
     /// The defaults are etcd's.
-    public init(name: String = "default", members: [Member]? = nil, token: String = "etcd-cluster") {
+    package init(name: String = "default", members: [Member]? = nil, token: String = "etcd-cluster") {
         self.name = name
         self.token = token
         self.members = members ?? [Member(name: name, peerURLs: ["http://localhost:2380"])]
@@ -100,7 +100,7 @@ public struct NewCluster: Sendable, Hashable {
 
     /// Reads `name=url[,name=url...]`, as etcd's `--initial-cluster` is written; a name given twice has both URLs.
     /// - Parameter advertised: The URLs of `name`, which must be the same there; nil does not compare them.
-    public init(
+    package init(
         name: String, initialCluster: String, token: String, advertised: [String]? = nil
     ) throws(NewClusterError) {
         var members: [Member] = []
@@ -141,8 +141,8 @@ public struct NewCluster: Sendable, Hashable {
 }
 
 /// An error in the description of a new cluster.
-public struct NewClusterError: Error, Hashable, CustomStringConvertible {
-    public var description: String
+package struct NewClusterError: Error, Hashable, CustomStringConvertible {
+    package var description: String
 
     init(_ description: String) {
         self.description = description

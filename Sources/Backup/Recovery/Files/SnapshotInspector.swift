@@ -1,12 +1,12 @@
-public import Backups
+package import Backups
 internal import EtcdFiles
-public import Platform
+package import Platform
 
 /// Reads snapshots and database files without etcd: checks every page in use, and reads etcd's buckets. Every call blocks.
 /// Memory stays small however large the file is.
-public enum SnapshotInspector {
+package enum SnapshotInspector {
     /// Reads what a snapshot file, or a bare `member/snap/db`, holds. ``SavedSnapshot`` checks the trailing hash.
-    public static func inspect(_ path: String, _ disk: any Disk) throws(BackupError) -> SnapshotContents {
+    package static func inspect(_ path: String, _ disk: any Disk) throws(BackupError) -> SnapshotContents {
         let file: any DiskFile
         do { file = try disk.open(path, .read) } catch { throw BackupError(error) }
         defer { try? file.close() }

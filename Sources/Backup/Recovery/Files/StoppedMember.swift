@@ -1,10 +1,10 @@
 internal import EtcdFiles
 internal import EtcdWire
-public import Platform
+package import Platform
 internal import Store
 
 /// The data of a member that does not run, to be made fit for a later release of etcd. Nothing that it holds is removed.
-public struct StoppedMember {
+package struct StoppedMember {
     private let disk: any Disk
     private let database: DatabaseFile
     private let (wal, snap): (String, String)
@@ -17,7 +17,7 @@ public struct StoppedMember {
 
     /// Finds what ``prepare(_:for:disk:)`` cannot clear. It only reads, so the member may still be running.
     /// - Returns: Why the release must not be started on the data; nil if nothing was found.
-    public static func check(_ directory: String, for version: String, disk: any Disk) -> String? {
+    package static func check(_ directory: String, for version: String, disk: any Disk) -> String? {
         guard let release = EtcdLevel(validating: version), release >= .first36 else { return nil }
         return (try? ReleaseFit.read(directory, disk: disk, readsDatabase: false))?.v2.refusal
     }
@@ -25,7 +25,7 @@ public struct StoppedMember {
     /// Does what a later release needs of a member's data, where that can be done.
     /// - Parameter version: Such as `3.7.1`. For releases up to 3.5 nothing is done.
     /// - Returns: Why the release must not be started on it; nil where it may.
-    public static func prepare(_ directory: String, for version: String, disk: any Disk) -> String? {
+    package static func prepare(_ directory: String, for version: String, disk: any Disk) -> String? {
         guard let release = EtcdLevel(validating: version), release >= .first36 else { return nil }
         do throws(RecoveryError) {
             return try self.prepare(directory, for: release, disk: disk)
@@ -50,7 +50,7 @@ public struct StoppedMember {
     }
 
     /// Reads the log, and the database's rows of members.
-    public init(_ directory: String, disk: any Disk) throws(RecoveryError) {
+    package init(_ directory: String, disk: any Disk) throws(RecoveryError) {
         let source = try RecoverySource.open(directory, disk: disk)
         guard let database = source.database, let wal = source.log, let snap = source.snap else {
             throw RecoveryError(.notFound, directory, "this is not a complete data directory: it lacks the database or the WAL")
@@ -85,7 +85,7 @@ public struct StoppedMember {
     /// would have none, and too few would be a majority.
     /// - Returns: The members whose row was wrong.
     @discardableResult
-    public func correctRows() throws(RecoveryError) -> [UInt64] {
+    package func correctRows() throws(RecoveryError) -> [UInt64] {
         let wrong = self.current.differences(from: self.rows)
         guard !wrong.isEmpty else { return [] }
         try inDatabase { () throws(BoltError) in
@@ -110,7 +110,7 @@ public struct StoppedMember {
     /// entries before that no more.
     /// - Returns: The entry that the member begins after.
     @discardableResult
-    public func takeSnapshot() throws(RecoveryError) -> UInt64 {
+    package func takeSnapshot() throws(RecoveryError) -> UInt64 {
         let last = self.log.snapshots.last { $0.index <= self.log.state.commit } ?? WALSnapshot()
         // A leader's snapshot may be ahead of the database, which is then replaced when the member starts.
         guard self.index > last.index else { return last.index }

@@ -1,17 +1,17 @@
-public import Backups
+package import Backups
 internal import EtcdFiles
 internal import EtcdWire
-public import Platform
+package import Platform
 
 /// Makes the checks of ``SnapshotInspector`` on a snapshot while it is being uploaded. It keeps about 50 bytes for each row,
 /// and no values of keys, so the snapshot is neither copied nor read back, and need not be decrypted.
-public final class StreamingInspector: SnapshotScanner {
+package final class StreamingInspector: SnapshotScanner {
     private let outline: BoltOutline
 
     /// - Parameters:
     ///   - name: What errors call the snapshot.
     ///   - scratch: A directory of `disk`, for a file without a name.
-    public convenience init(name: String, scratch: String, disk: any Disk) {
+    package convenience init(name: String, scratch: String, disk: any Disk) {
         self.init(BoltOutline(path: name, reduce: Self.reduce) { () throws(DiskError) in try disk.unnamedFile(in: scratch) })
     }
 
@@ -19,11 +19,11 @@ public final class StreamingInspector: SnapshotScanner {
         self.outline = outline
     }
 
-    public func scan(_ bytes: [UInt8]) throws(BackupError) {
+    package func scan(_ bytes: [UInt8]) throws(BackupError) {
         do { try self.outline.append(bytes, isLast: false) } catch { throw BackupError(error) }
     }
 
-    public func finish() throws(BackupError) -> SnapshotContents {
+    package func finish() throws(BackupError) -> SnapshotContents {
         defer { try? self.outline.close() }
         do { try self.outline.append([], isLast: true) } catch { throw BackupError(error) }
         return try SnapshotInspector.inspect(self.outline)

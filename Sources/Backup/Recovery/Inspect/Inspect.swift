@@ -1,21 +1,21 @@
-public import Backups
+package import Backups
 internal import EtcdFiles
 internal import EtcdWire
-public import Platform
+package import Platform
 
 /// Says what is in a snapshot, a database, a data directory or a log. Writes nothing, and looks on after damage. Every call
 /// blocks.
-public enum Inspect {
-    public struct Options: Sendable, Hashable {
+package enum Inspect {
+    package struct Options: Sendable, Hashable {
         /// How many parts of keys, divided by `/`, sizes are summed up by.
-        public var prefixDepth: Int
+        package var prefixDepth: Int
 
-        public init(prefixDepth: Int = 2) {
+        package init(prefixDepth: Int = 2) {
             self.prefixDepth = prefixDepth
         }
     }
 
-    public static func run(
+    package static func run(
         _ path: String, options: Options = Options(), disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> Inspection {
         let source = try RecoverySource.open(path, disk: disk)
@@ -26,7 +26,7 @@ public enum Inspect {
 
     /// Goes over the entries of a log as they stand in it, those that others replace included.
     /// - Parameter visit: Returns false to end it.
-    public static func entries(
+    package static func entries(
         _ path: String, _ filter: EntryFilter = EntryFilter(), disk: any Disk, progress: ProgressReport? = nil,
         _ visit: (EntryFacts) -> Bool
     ) throws(RecoveryError) {
@@ -50,46 +50,46 @@ public enum Inspect {
 }
 
 /// All that ``Inspect`` found.
-public struct Inspection: Sendable, Hashable {
-    public var facts: SourceFacts
+package struct Inspection: Sendable, Hashable {
+    package var facts: SourceFacts
 
     /// Everything that is wrong, or worth knowing.
-    public var findings: [Finding] {
+    package var findings: [Finding] {
         let databases = (self.facts.database?.findings ?? []) + self.facts.received.flatMap(\.findings)
         return databases + (self.facts.log?.findings ?? []) + self.facts.findings
     }
 
-    public var isSound: Bool { !self.findings.contains(where: \.isDamage) }
+    package var isSound: Bool { !self.findings.contains(where: \.isDamage) }
 }
 
 /// Which entries of a log are wanted.
-public struct EntryFilter: Sendable, Hashable {
+package struct EntryFilter: Sendable, Hashable {
     /// Those that touch a key of these; nil for all.
-    public var keys: KeyRange?
-    public var indexes: ClosedRange<UInt64>
+    package var keys: KeyRange?
+    package var indexes: ClosedRange<UInt64>
 
-    public init(keys: KeyRange? = nil, indexes: ClosedRange<UInt64> = 0...UInt64.max) {
+    package init(keys: KeyRange? = nil, indexes: ClosedRange<UInt64> = 0...UInt64.max) {
         self.keys = keys
         self.indexes = indexes
     }
 }
 
 /// One entry of a log.
-public struct EntryFacts: Sendable, Hashable {
-    public var index: UInt64
-    public var term: UInt64
+package struct EntryFacts: Sendable, Hashable {
+    package var index: UInt64
+    package var term: UInt64
     /// What it asks for, in a line.
-    public var summary: String
+    package var summary: String
     /// What a transaction asks for, a line each, with the conditions first.
-    public var details: [String]
+    package var details: [String]
     /// Under which the proposing member waited for it; 0 where it has none.
-    public var requestID: UInt64
+    package var requestID: UInt64
     /// Bytes of the entry's data.
-    public var size: Int
-    public var file: String
-    public var offset: Int64
+    package var size: Int
+    package var file: String
+    package var offset: Int64
     /// Whether it takes the place of entries that a former leader wrote.
-    public var replaces: Bool
+    package var replaces: Bool
 
     init(_ entry: RaftEntry, _ content: EntryContent?, file: String, offset: Int64, replaces: Bool) {
         self.index = entry.index

@@ -1,17 +1,17 @@
 internal import EtcdFiles
-public import EtcdWire
-public import Platform
+package import EtcdWire
+package import Platform
 
 extension Finding {
     /// `{"file", "offset", "what"}`
-    public var node: Node {
+    package var node: Node {
         .mapping(["file": .string(self.file), "offset": .int(self.offset), "what": .string(self.what)])
     }
 }
 
 extension Verdict {
     /// What `verify -o json` gives. HashKV is 0 where it is not known.
-    public var node: Node {
+    package var node: Node {
         .mapping([
             "sound": .bool(self.isSound), "revision": .int(self.revision), "hashKV": .int(self.hashKV ?? 0),
             "compactRevision": .int(self.compactRevision), "findings": .sequence(self.findings.map(\.node)),
@@ -21,7 +21,7 @@ extension Verdict {
 
 extension Inspection {
     /// What `inspect --json` gives. Ids of members and clusters are hexadecimal text, as etcd writes them.
-    public var node: Node {
+    package var node: Node {
         var node: Mapping = [
             "path": .string(self.facts.source.path), "kind": .string(self.facts.source.kind.rawValue),
             "sound": .bool(self.isSound),
@@ -74,7 +74,7 @@ extension DatabaseFacts {
 
 extension AlarmType {
     /// As etcd names it.
-    public var name: String {
+    package var name: String {
         switch self {
         case .none: "NONE"
         case .noSpace: "NOSPACE"
@@ -166,7 +166,7 @@ extension SnapFacts {
 
 extension EntryFacts {
     /// One line of `inspect --entries --json`.
-    public var node: Node {
+    package var node: Node {
         var node: Mapping = [
             "index": .int(self.index), "term": .int(self.term), "summary": .string(self.summary), "size": .int(self.size),
             "file": .string(self.file), "offset": .int(self.offset),

@@ -1,19 +1,19 @@
 /// One change of one key, as kine keeps it.
-public struct KineRow: Sendable, Hashable {
+package struct KineRow: Sendable, Hashable {
     /// The revision: each change has the next.
-    public var id: Int64
-    public var name: [UInt8]
-    public var isCreation: Bool
-    public var isDeletion: Bool
+    package var id: Int64
+    package var name: [UInt8]
+    package var isCreation: Bool
+    package var isDeletion: Bool
     /// Of the row that made the key; 0 in that row itself, and in a deletion.
-    public var createRevision: Int64
+    package var createRevision: Int64
     /// Of the key's row before this one; 0 where there was none.
-    public var previousRevision: Int64
+    package var previousRevision: Int64
     /// Seconds that the key lives, counted anew from each start of kine; 0 for ever.
-    public var lease: Int64
-    public var value: [UInt8]
+    package var lease: Int64
+    package var value: [UInt8]
 
-    public init(
+    package init(
         id: Int64, name: [UInt8], isCreation: Bool = false, isDeletion: Bool = false, createRevision: Int64 = 0,
         previousRevision: Int64 = 0, lease: Int64 = 0, value: [UInt8] = []
     ) {
@@ -28,26 +28,26 @@ public struct KineRow: Sendable, Hashable {
     }
 
     /// The row by which kine knows how far it has compacted.
-    public static let compactionName = Array("compact_rev_key".utf8)
+    package static let compactionName = Array("compact_rev_key".utf8)
 }
 
 /// kine's table, read from the first revision to the last. Only one row is in memory at a time.
 ///
 /// Format: kine, `pkg/drivers/sqlite/sqlite.go`.
-public final class KineTable {
+package final class KineTable {
     private static let columns = "id, name, created, deleted, create_revision, prev_revision, lease, value"
 
     /// Of the last row; 0 where there is none.
-    public let revision: Int64
+    package let revision: Int64
     /// History up to here is gone, but for the last row of each key.
-    public let compactRevision: Int64
+    package let compactRevision: Int64
     private let rows: SQLiteStatement
     private let source: String
 
     /// - Parameters:
     ///   - copy: See ``KineFile/copy(to:disk:progress:)``. It is written to.
     ///   - source: The file that errors name.
-    public init(_ copy: String, of source: String) throws(KineTableError) {
+    package init(_ copy: String, of source: String) throws(KineTableError) {
         let file = try SQLiteFile(copy, copyOf: source)
         // Whoever wrote the file may have put anything into its schema.
         for setting in ["trusted_schema = OFF", "cell_size_check = ON"] { _ = try file.texts("PRAGMA \(setting)") }
@@ -78,7 +78,7 @@ public final class KineTable {
     }
 
     /// The next row; nil after the last.
-    public func next() throws(KineTableError) -> KineRow? {
+    package func next() throws(KineTableError) -> KineRow? {
         guard try self.rows.step() else { return nil }
         let row = KineRow(
             id: self.rows.integer(0), name: self.rows.bytes(1), isCreation: self.rows.integer(2) != 0,

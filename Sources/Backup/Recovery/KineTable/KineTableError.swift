@@ -1,8 +1,8 @@
-public import Platform
+package import Platform
 
 /// Why a file is not read as kine's table.
-public struct KineTableError: DiskFailure, Hashable, CustomStringConvertible {
-    public enum Code: String, Sendable, Hashable {
+package struct KineTableError: DiskFailure, Hashable, CustomStringConvertible {
+    package enum Code: String, Sendable, Hashable {
         /// It is SQLite's, but has no table as kine's.
         case otherSchema
         /// Bytes are missing, or are not what was written.
@@ -13,12 +13,12 @@ public struct KineTableError: DiskFailure, Hashable, CustomStringConvertible {
         case disk
     }
 
-    public var code: Code
-    public var file: String
+    package var code: Code
+    package var file: String
     /// What is wrong, and what to do.
-    public var what: String
+    package var what: String
     /// The disk's own error.
-    public var cause: DiskError?
+    package var cause: DiskError?
 
     init(_ code: Code, _ file: String, _ what: String) {
         self.code = code
@@ -26,10 +26,10 @@ public struct KineTableError: DiskFailure, Hashable, CustomStringConvertible {
         self.what = what
     }
 
-    public init(_ error: DiskError) {
+    package init(_ error: DiskError) {
         self.init(.disk, error.path, "\(error.operation): \(error.reason)")
         self.cause = error
     }
 
-    public var description: String { "\(self.file): \(self.what)" }
+    package var description: String { "\(self.file): \(self.what)" }
 }

@@ -1,34 +1,34 @@
-public import Backups
-public import Platform
+package import Backups
+package import Platform
 
 /// What a restore did: what was chosen and why, what came from where, and what is lost.
-public struct RestoreReport: Sendable, Hashable {
+package struct RestoreReport: Sendable, Hashable {
     /// Entries, and the log they were read from.
-    public struct Part: Sendable, Hashable {
+    package struct Part: Sendable, Hashable {
         /// The database, or the directory of the log.
-        public var file: String
+        package var file: String
         /// The entries it gave; nil for the database.
-        public var entries: ClosedRange<UInt64>?
-        public var what: String
+        package var entries: ClosedRange<UInt64>?
+        package var what: String
     }
 
     /// What proves when the restored state was there.
-    public struct TimeEvidence: Sendable, Hashable {
+    package struct TimeEvidence: Sendable, Hashable {
         /// It was there at this time at the latest.
-        public var notAfter: Timestamp
-        public var evidence: String
+        package var notAfter: Timestamp
+        package var evidence: String
         /// The earliest time at which it can have been there, by the id of its last request; nil if that is not known.
-        public var notBefore: Timestamp?
+        package var notBefore: Timestamp?
         /// Until when nothing followed it, up to the time that was asked for; nil where that is not proven.
-        public var quietUntil: Timestamp?
+        package var quietUntil: Timestamp?
         /// The next proof, of something later that is left out.
-        public var nextAt: Timestamp?
-        public var nextEvidence: String?
+        package var nextAt: Timestamp?
+        package var nextEvidence: String?
         /// Entries after the proof that are left out, though some may have been in time.
-        public var undecided: UInt64 = 0
+        package var undecided: UInt64 = 0
 
         /// In words, to be read one after the other.
-        public var sentences: [String] {
+        package var sentences: [String] {
             var lines = ["by \(self.notAfter), when \(self.evidence)"]
             if let quietUntil {
                 let fact = self.undecided == 0 ? "nothing was written after it until" : "it was still the latest state at"
@@ -49,28 +49,28 @@ public struct RestoreReport: Sendable, Hashable {
         case unchecked
     }
 
-    public var target: RestoreTarget
+    package var target: RestoreTarget
     /// What the target means, where that had to be found out.
-    public var meaning: String?
-    public var dataDirectory = ""
+    package var meaning: String?
+    package var dataDirectory = ""
     /// Of the database before it is moved on.
-    public var revision: Int64 = 0
-    public var compactRevision: Int64 = 0
+    package var revision: Int64 = 0
+    package var compactRevision: Int64 = 0
     /// The recovery point: a time by which `revision` had been written. Nil if no source records one.
-    public var writtenBy: Timestamp?
+    package var writtenBy: Timestamp?
     /// The highest revision that the sources hold or imply.
-    public var highestRevision: Int64 = 0
+    package var highestRevision: Int64 = 0
     /// See ``RevisionBump/Evidence/hasMajority``.
     package var hasMajority = false
     /// The timeline and the snapshot that the catalog chose; nil if the sources had no backups.
-    public var clusterOfBackups: String?
-    public var snapshot: SnapshotManifest?
+    package var clusterOfBackups: String?
+    package var snapshot: SnapshotManifest?
     /// Those of the losses that the target does not ask for: backups that are damaged or were left out.
-    public var omitted: [String] = []
+    package var omitted: [String] = []
     /// HashKV at `revision`; nil where it was not computed.
-    public var hashKV: UInt32?
+    package var hashKV: UInt32?
     /// Whether etcd asks everybody for a user who comes to what was restored.
-    public var isAuthEnabled = false
+    package var isAuthEnabled = false
     /// The size of the restored database as a member compares it with its quota, in bytes. The file may be longer.
     package var databaseBytes: Int64 = 0
     /// Whether the restore continued the database of ``HistoryInput/base``. It then does not compute `hashKV`.
@@ -78,27 +78,27 @@ public struct RestoreReport: Sendable, Hashable {
     /// Whether the result has no keys, and serves only for this report; see ``ReplicaUse/outline``.
     package var isOutline = false
     /// The last entry applied.
-    public var index: UInt64 = 0
-    public var term: UInt64 = 0
+    package var index: UInt64 = 0
+    package var term: UInt64 = 0
     /// How far revisions were moved on, and the revision that the new cluster begins at.
-    public var bump: Int64 = 0
-    public var startRevision: Int64 = 0
-    public var isMarkedCompacted = false
-    public var bumpReason = ""
-    public var clusterID = ""
-    public var memberID = ""
+    package var bump: Int64 = 0
+    package var startRevision: Int64 = 0
+    package var isMarkedCompacted = false
+    package var bumpReason = ""
+    package var clusterID = ""
+    package var memberID = ""
     /// What was chosen, and why: a sentence each.
-    public var choices: [String] = []
-    public var parts: [Part] = []
+    package var choices: [String] = []
+    package var parts: [Part] = []
     /// Entries that are kept although nothing proves that they were committed: a client may have got a response.
-    public var unconfirmed: ClosedRange<UInt64>?
+    package var unconfirmed: ClosedRange<UInt64>?
     /// Entries that the sources hold after the target.
-    public var leftOut: ClosedRange<UInt64>?
+    package var leftOut: ClosedRange<UInt64>?
     /// What is lost, or may be: a sentence each.
-    public var losses: [String] = []
+    package var losses: [String] = []
     /// Further remarks.
-    public var notes: [String] = []
-    public var time: TimeEvidence?
+    package var notes: [String] = []
+    package var time: TimeEvidence?
     /// Nil unless a data directory was made for one of several members.
     var peerCheck: PeerCheck?
     /// The hash at the end of the snapshot file, in hexadecimal, if one was written. `dataDirectory` is then that file's path.
@@ -117,7 +117,7 @@ public struct RestoreReport: Sendable, Hashable {
     }
 
     /// What a member's place keeps of the report.
-    public var restored: RestoredData {
+    package var restored: RestoredData {
         let parts = self.parts.map { "\($0.file): \($0.what)" }
         var unsure: [String] = []
         if let unconfirmed {
@@ -158,7 +158,7 @@ public struct RestoreReport: Sendable, Hashable {
     }
 
     /// The report as it is written beside the directory, and printed with `-o json`.
-    public var node: Node {
+    package var node: Node {
         var node: Mapping = [
             "target": .string(self.target.description), "dataDirectory": .string(self.dataDirectory),
             "clusterID": .string(self.clusterID), "memberID": .string(self.memberID), "revision": .int(self.revision),

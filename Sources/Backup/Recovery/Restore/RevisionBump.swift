@@ -1,32 +1,32 @@
 /// How many revisions a restore skips, so that no client sees a revision again that stood for something else.
-public enum RevisionBump {
-    public enum Request: Sendable, Hashable {
+package enum RevisionBump {
+    package enum Request: Sendable, Hashable {
         case fromEvidence
         /// 0 for none.
         case by(Int64)
     }
 
     /// What is known of revisions that clients may have seen.
-    public struct Evidence: Sendable, Hashable {
+    package struct Evidence: Sendable, Hashable {
         /// The revision that is restored.
-        public var restored: Int64
+        package var restored: Int64
         /// The highest revision of any source.
-        public var highestSeen: Int64
+        package var highestSeen: Int64
         /// Entries after those that `highestSeen` counts; each may have made one revision more.
-        public var entriesAfter: UInt64
+        package var entriesAfter: UInt64
         /// Whether the logs of a majority of the members are among the sources: every acknowledged write is then in one.
-        public var hasMajority: Bool
+        package var hasMajority: Bool
 
     }
 
     /// The margin if acknowledged writes may be missing in all sources: what etcd's own guide advises for a snapshot of
     /// a week and 1,500 writes a second.
-    public static let marginWithoutMajority: Int64 = 1_000_000_000
+    package static let marginWithoutMajority: Int64 = 1_000_000_000
     /// The margin if none can be missing.
-    public static let marginWithMajority: Int64 = 1_000
+    package static let marginWithMajority: Int64 = 1_000
 
     /// How many revisions to add to the restored one: past the highest that is known or implied, and a margin.
-    public static func amount(_ request: Request, _ evidence: Evidence) -> Int64 {
+    package static func amount(_ request: Request, _ evidence: Evidence) -> Int64 {
         guard case .fromEvidence = request else {
             if case .by(let amount) = request { return max(0, amount) }
             return 0

@@ -1,20 +1,20 @@
-public import Backups
-public import Platform
+package import Backups
+package import Platform
 
 /// Proves a snapshot by what would be done with it. Every call blocks.
-public enum SnapshotTrial {
+package enum SnapshotTrial {
     /// What was made of a snapshot.
-    public struct Restored: Sendable, Hashable {
+    package struct Restored: Sendable, Hashable {
         /// How long the restore took, without the comparison.
-        public var duration: Duration
+        package var duration: Duration
         /// Whether the keys are those that the member had; else there was nothing to compare them with.
-        public var isCompared: Bool
+        package var isCompared: Bool
     }
 
     /// Reads the whole file, as `quorate verify` does, and compares it with its manifest.
     /// - Parameter path: The snapshot's, for this disk.
     /// - Throws: An error of code `damaged` where the snapshot is. Every other says that nothing is proven.
-    public static func check(
+    package static func check(
         _ manifest: SnapshotManifest, at path: String, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) {
         if manifest.hasManifest { try self.checkHash(manifest, path, disk, progress) }
@@ -27,7 +27,7 @@ public enum SnapshotTrial {
     ///   - scratch: The directory to make. It stays, for the caller to remove.
     ///   - uptime: Advances evenly.
     /// - Throws: As ``check(_:at:disk:progress:)``.
-    public static func restore(
+    package static func restore(
         _ manifest: SnapshotManifest, at path: String, to scratch: String, disk: any Disk, progress: ProgressReport? = nil,
         uptime: () -> Duration
     ) throws(RecoveryError) -> Restored {

@@ -1,31 +1,31 @@
-public import Backups
-public import Platform
+package import Backups
+package import Platform
 internal import WALArchive
 
 /// The result of replaying a part of a WAL archive onto a snapshot.
-public struct ReplayResult: Sendable, Hashable {
+package struct ReplayResult: Sendable, Hashable {
     /// The revision that was reached, and a time by which it had been written; nil if nothing records one.
-    public var revision: Int64
-    public var writtenBy: Timestamp?
+    package var revision: Int64
+    package var writtenBy: Timestamp?
 }
 
 /// Verifies backups by doing what a restore would do, in a scratch directory. Every call blocks; the store is only read.
-public struct StoreVerification: Sendable {
+package struct StoreVerification: Sendable {
     /// With everything that was found.
-    public let catalog: BackupCatalog
+    package let catalog: BackupCatalog
     /// Everything that is damaged or missing: a sentence each.
-    public private(set) var problems: [String] = []
+    package private(set) var problems: [String] = []
     /// Why each encrypted file could not be opened: a sentence each. Only the stored bytes of those were checked.
-    public private(set) var unopened: [String] = []
+    package private(set) var unopened: [String] = []
     /// The last revision that can be restored of each timeline, by its cluster id.
-    public private(set) var ends: [String: ReplayResult] = [:]
+    package private(set) var ends: [String: ReplayResult] = [:]
     /// The timelines whose newest WAL could not be decrypted. Their ``ends`` are only those of their newest snapshots.
     package private(set) var unreplayed: Set<String> = []
 
     /// Reads every snapshot and every segment, and replays each continuous range of the archive from its oldest snapshot.
     /// - Parameter scratch: A path that does not exist. Nothing is left there.
     /// - Throws: If a file cannot be read, or the scratch space is full. Neither says anything about the backups.
-    public init(_ source: BackupSource, scratch: String, disk: any Disk, progress: ProgressReport? = nil) throws(RecoveryError)
+    package init(_ source: BackupSource, scratch: String, disk: any Disk, progress: ProgressReport? = nil) throws(RecoveryError)
     {
         var reader = CatalogReader(source, disk: disk, progress: progress)
         if let unreadable = reader.unreadableRoots.first { throw RecoveryError(unreadable) }
@@ -94,7 +94,7 @@ public struct StoreVerification: Sendable {
     /// - Parameter scratch: A path that does not exist; nil to read the records without replaying them.
     /// - Returns: The segments of that part that are damaged, how far the replay came, and why a segment could not be
     ///   decrypted. In that case only the stored bytes were checked.
-    public static func checkArchive(
+    package static func checkArchive(
         after snapshot: SnapshotManifest, in source: BackupSource, scratch: String?, expecting hash: MemberHash? = nil,
         disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> (damaged: [SegmentSummary], replay: ReplayResult?, missingIdentity: RecoveryError?) {

@@ -1,32 +1,32 @@
-public import Backups
+package import Backups
 internal import EtcdFiles
 internal import EtcdWire
-public import Platform
+package import Platform
 
 /// The result of ``Verify``.
-public struct Verdict: Sendable, Hashable {
+package struct Verdict: Sendable, Hashable {
     /// Of the database; 0 where there is none that can be read.
-    public var revision: Int64 = 0
+    package var revision: Int64 = 0
     /// HashKV at `revision`, as members compute it; nil where it is not known.
-    public var hashKV: UInt32?
+    package var hashKV: UInt32?
     /// 0 where no history was cut off.
-    public var compactRevision: Int64 = 0
+    package var compactRevision: Int64 = 0
     /// What is wrong, and what is worth knowing.
-    public var findings: [Finding] = []
+    package var findings: [Finding] = []
 
-    public var isSound: Bool { !self.findings.contains(where: \.isDamage) }
+    package var isSound: Bool { !self.findings.contains(where: \.isDamage) }
 }
 
 /// Checks a snapshot, a database, a data directory or a log: every page, row, record, checksum and reference. Writes nothing,
 /// and continues after damage. Every call blocks. Memory stays below 200 MB.
-public enum Verify {
-    public static func run(
+package enum Verify {
+    package static func run(
         _ path: String, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> Verdict {
         try self.run(RecoverySource.open(path, disk: disk), disk: disk, progress: progress)
     }
 
-    public static func run(
+    package static func run(
         _ source: RecoverySource, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> Verdict {
         let facts = try SourceFacts.gather(source, disk: disk, progress: progress)

@@ -1,7 +1,7 @@
-public import Backups
+package import Backups
 internal import EtcdFiles
-public import EtcdWire
-public import Platform
+package import EtcdWire
+package import Platform
 
 /// Follows the log of a member and copies every committed entry to an archive, so that any point in time can be restored.
 ///
@@ -9,30 +9,30 @@ public import Platform
 /// archive by the same code. Each round reads what the member wrote since, appends it with one sync, and marks the time. An
 /// archive begins at a snapshot of the member's log, and another begins where one cannot go on: `CLUSTERID-INDEX`, by the
 /// index it begins after. Owned by one thread; every call blocks. After the first error a new one takes over from the disk.
-public final class LogArchiver {
-    public struct Settings: Sendable, Hashable {
+package final class LogArchiver {
+    package struct Settings: Sendable, Hashable {
         /// A segment is closed when it has this many bytes.
-        public var segmentBytes: Int64 = 16_000_000
+        package var segmentBytes: Int64 = 16_000_000
         /// A segment with entries is closed at this age.
-        public var segmentAge: Duration = .seconds(600)
+        package var segmentAge: Duration = .seconds(600)
         /// For a spool: how long entries wait to be uploaded. A segment that fills by half within that time is closed after
         /// it, so that it is uploaded once, whole, and not in pieces first.
         package var uploadDelay: Duration?
         /// How often the last entry is marked with the time while no other follows.
-        public var heartbeat: Duration = .seconds(5)
+        package var heartbeat: Duration = .seconds(5)
 
-        public init() {}
+        package init() {}
     }
 
     /// The commit index that the followed member reported while it led. A log has the commit index only with the next entry,
     /// so the last entry of a quiet log would never be known to be committed.
-    public struct Commit: Sendable, Hashable {
-        public var index: UInt64
-        public var time: Timestamp
+    package struct Commit: Sendable, Hashable {
+        package var index: UInt64
+        package var time: Timestamp
         /// The member's id; nil where it is not known.
-        public var member: UInt64?
+        package var member: UInt64?
 
-        public init(index: UInt64, at time: Timestamp, by member: UInt64? = nil) {
+        package init(index: UInt64, at time: Timestamp, by member: UInt64? = nil) {
             self.index = index
             self.time = time
             self.member = member
@@ -40,23 +40,23 @@ public final class LogArchiver {
     }
 
     /// How far the archive has come.
-    public struct Progress: Sendable, Hashable {
+    package struct Progress: Sendable, Hashable {
         /// The archive's directory.
-        public var directory: String
-        public var clusterID: UInt64
+        package var directory: String
+        package var clusterID: UInt64
         /// When the archive began.
-        public var openedAt: Timestamp
+        package var openedAt: Timestamp
         /// The entry before the archive's first.
-        public var base: LogPosition
-        public var position: LogPosition
+        package var base: LogPosition
+        package var position: LogPosition
         /// What is known to be committed.
-        public var commit: UInt64
+        package var commit: UInt64
         /// All that was committed until then is in the archive.
-        public var completeUntil: Timestamp?
+        package var completeUntil: Timestamp?
         /// What this round added.
-        public var entries: [RaftEntry]
+        package var entries: [RaftEntry]
         /// Why a new archive was begun, if the one before could not be continued.
-        public var began: String?
+        package var began: String?
         /// When the archive was last up to date before this round. ``entries`` may have been committed at any time since.
         var caughtUpAt: Timestamp
         var runStart: TimeMark?
@@ -93,14 +93,14 @@ public final class LogArchiver {
     /// Whether the existing archive cannot be continued.
     private var mustBegin = false
     /// What the last round left; nil before the first, and after an error. An ``ArchiveMirror`` goes by it.
-    public private(set) var spooled: Spooled?
+    package private(set) var spooled: Spooled?
     /// Up to where ``pruneSpool(_:through:)`` has removed what it may.
     private var pruned: [ArchiveLocation: UInt64] = [:]
 
     /// - Parameters:
     ///   - root: The directory that holds the cluster's archives.
     ///   - cluster: What the manifests are marked with: no other cluster's archives are ever removed.
-    public init(root: String, cluster: String, disk: any Disk, settings: Settings = Settings()) {
+    package init(root: String, cluster: String, disk: any Disk, settings: Settings = Settings()) {
         self.root = root
         self.cluster = cluster
         self.disk = disk
@@ -113,7 +113,7 @@ public final class LogArchiver {
     /// - Parameters:
     ///   - log: The member's directory of write-ahead log segments.
     ///   - commit: What that member said, if it leads.
-    public func round(
+    package func round(
         following log: String, commit: Commit? = nil, now: Timestamp
     ) throws(ArchiveError) -> Progress {
         self.spooled = nil
@@ -138,7 +138,7 @@ public final class LogArchiver {
     /// For a caller that does everything on one thread. ``LogArchives`` runs retention beside the archiver instead.
     /// - Returns: The last entry of the oldest kept snapshot of the cluster, and when it is first proven to have been there;
     ///   nil while that is not known.
-    public func retain(_ kept: KeptSnapshots) throws(ArchiveError) -> TimeMark? {
+    package func retain(_ kept: KeptSnapshots) throws(ArchiveError) -> TimeMark? {
         guard let archive = self.archive else { return nil }
         let housekeeper = ArchiveHousekeeper(root: self.archives, cluster: self.cluster, disk: self.disk)
         try housekeeper.retain(kept, ArchiveEnd(location: archive.location, index: archive.position.index))
@@ -149,7 +149,7 @@ public final class LogArchiver {
     /// Removes from this machine what a bucket has; see ``ArchiveMirror/safe``. The newest closed segment stays. Does nothing
     /// before the first round: only then it is known which archive is continued.
     /// - Parameter index: The last entry that may go; `UInt64.max` for all of an archive that is not written any more.
-    public func pruneSpool(_ location: ArchiveLocation, through index: UInt64) throws(ArchiveError) {
+    package func pruneSpool(_ location: ArchiveLocation, through index: UInt64) throws(ArchiveError) {
         if let archive = self.archive { try self.pruneSpool(location, through: index, continuing: archive.location) }
     }
 
@@ -181,7 +181,7 @@ public final class LogArchiver {
     func durableEnd(at now: Timestamp) -> Spooled? { self.spooled ?? self.archive?.spooled(now) }
 
     /// Closes the archive, so that another archiver can continue it.
-    public func close() {
+    package func close() {
         // Everything is synced: an error of close loses nothing.
         try? self.archive?.close()
         self.archive = nil
@@ -470,10 +470,10 @@ extension LogArchiver {
 }
 
 /// Why the archive cannot continue at the moment: a sentence that names the file.
-public struct ArchiveError: Error, Hashable, CustomStringConvertible {
-    public var message: String
+package struct ArchiveError: Error, Hashable, CustomStringConvertible {
+    package var message: String
     /// Whether another controller writes this archive, or the one of this machine is not what the store has.
-    public var isConflict: Bool
+    package var isConflict: Bool
     /// The path that could not be accessed because its host is unreachable, if that is the cause.
     var unreachablePath: String?
     /// Whether a write on this host failed for lack of space.
@@ -483,7 +483,7 @@ public struct ArchiveError: Error, Hashable, CustomStringConvertible {
     /// Whether the store does not count this cluster as its owner.
     var isRefused = false
 
-    public init(_ message: String, isConflict: Bool = false) {
+    package init(_ message: String, isConflict: Bool = false) {
         self.message = message
         self.isConflict = isConflict
     }
@@ -509,7 +509,7 @@ public struct ArchiveError: Error, Hashable, CustomStringConvertible {
         }
     }
 
-    public var description: String { self.message }
+    package var description: String { self.message }
 
     /// Runs calls of disks, logs and stores, with their errors as the archive's.
     static func wrapping<Value>(_ body: () throws -> Value) throws(ArchiveError) -> Value {

@@ -1,17 +1,17 @@
 internal import EtcdFiles
 internal import EtcdWire
-public import Platform
+package import Platform
 
 /// Whose a log is.
-public enum LogIdentity {
+package enum LogIdentity {
     /// The id of the cluster that a member's data directory is of, hexadecimal; nil where no log there tells it. Every segment
     /// begins with it, so that neither damage nor a missing one hides it.
-    public static func clusterID(ofData directory: String, _ disk: any Disk) -> String? {
+    package static func clusterID(ofData directory: String, _ disk: any Disk) -> String? {
         self.clusterID(ofLog: "\(directory)/member/wal", disk).map { String($0, radix: 16) }
     }
 
     /// The same of a directory of segments.
-    public static func clusterID(ofLog log: String, _ disk: any Disk) -> UInt64? {
+    package static func clusterID(ofLog log: String, _ disk: any Disk) -> UInt64? {
         for segment in ((try? LogReader.segments(log, disk: disk)) ?? []).reversed() {
             var cursor = LogReader.cursor(log, segments: [segment], disk: disk)
             while let item = try? cursor.next() {

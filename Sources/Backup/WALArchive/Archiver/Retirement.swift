@@ -1,17 +1,17 @@
 internal import EtcdWire
-public import Platform
+package import Platform
 
 /// The snapshots that retention keeps, as far as archives of logs depend on them.
-public struct KeptSnapshots: Sendable, Hashable {
+package struct KeptSnapshots: Sendable, Hashable {
     /// The last entry of the oldest one of each cluster, by the cluster's id.
-    public var oldest: [UInt64: UInt64]
+    package var oldest: [UInt64: UInt64]
     /// When the oldest of all was taken.
-    public var since: Timestamp
+    package var since: Timestamp
     /// The IDs of earlier clusters of the lineage that have no snapshot left in the store. Only this tells whose an archive is
     /// that never closed a segment.
     package var expiredAncestors: Set<UInt64> = []
 
-    public init(oldest: [UInt64: UInt64], since: Timestamp) {
+    package init(oldest: [UInt64: UInt64], since: Timestamp) {
         self.oldest = oldest
         self.since = since
     }

@@ -1,23 +1,23 @@
-public import EtcdWire
-public import Platform
+package import EtcdWire
+package import Platform
 
 /// Compares an archived log with the watch stream of the same cluster: two records of one history, made by different means.
 ///
 /// Every revision that the stream tells of must be the work of one archived entry, in the same order and with the same
 /// bytes. Entries that the stream does not tell of are passed over: a request may fail, or change nothing. Pure.
-public struct WatchAgreement: Sendable {
+package struct WatchAgreement: Sendable {
     /// A revision that the archive should hold and does not.
-    public struct Disagreement: Error, Sendable, Hashable, CustomStringConvertible {
-        public var revision: Int64
+    package struct Disagreement: Error, Sendable, Hashable, CustomStringConvertible {
+        package var revision: Int64
         /// A key that the revision changed.
-        public var key: [UInt8]
+        package var key: [UInt8]
 
-        public init(revision: Int64, key: [UInt8]) {
+        package init(revision: Int64, key: [UInt8]) {
             self.revision = revision
             self.key = key
         }
 
-        public var description: String {
+        package var description: String {
             "revision \(self.revision), which changed \(String(decoding: self.key, as: UTF8.self)), is not in the WAL archive"
         }
     }
@@ -33,14 +33,14 @@ public struct WatchAgreement: Sendable {
     private static let limit = 100_000
 
     /// The last revision found in both.
-    public private(set) var revision: Int64 = 0
+    package private(set) var revision: Int64 = 0
     private var entries: [(index: UInt64, content: EntryContent)] = []
     private var told: [Told] = []
 
-    public init() {}
+    package init() {}
 
     /// - Parameter events: Of one response of the stream, all events of a revision together.
-    public mutating func add(_ events: [WatchEvent], at arrival: Timestamp) {
+    package mutating func add(_ events: [WatchEvent], at arrival: Timestamp) {
         for event in events {
             if let last = self.told.indices.last, self.told[last].revision == event.kv.modRevision {
                 self.told[last].events.append(event)
@@ -54,7 +54,7 @@ public struct WatchAgreement: Sendable {
     /// - Parameters:
     ///   - entries: What the archive got since the last call.
     ///   - completeUntil: The archive is known to hold all that was committed until then.
-    public mutating func add(_ entries: [RaftEntry], completeUntil: Timestamp?) throws(Disagreement) {
+    package mutating func add(_ entries: [RaftEntry], completeUntil: Timestamp?) throws(Disagreement) {
         try self.add(entries, completeUntil: completeUntil) { _, _ in }
     }
 

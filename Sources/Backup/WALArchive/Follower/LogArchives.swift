@@ -1,7 +1,7 @@
-public import Backups
+package import Backups
 package import Codecs
 package import EtcdWire
-public import Platform
+package import Platform
 internal import Synchronization
 
 /// The archives of all clusters that want one, followed beside the reconcilers while this controller leads.
@@ -11,7 +11,7 @@ internal import Synchronization
 ///
 /// An archive is written to a spool on this host, and uploaded to the backup store from there. Each cluster has one thread
 /// for writing, one for uploading and one for housekeeping, so that none of them waits for another.
-public final class LogArchives: Sendable {
+package final class LogArchives: Sendable {
     /// The stores whose archives are being restored from, and must not be pruned.
     package let holds = BackupStoreHolds()
     private let disk: any Disk
@@ -143,7 +143,7 @@ public final class LogArchives: Sendable {
     ///   - disk: Has the members' logs, and reads by path what is in any backup store.
     ///   - buckets: Nil where there are none.
     ///   - tell: Is told what a person may want to know later: a sentence without its full stop.
-    public init(
+    package init(
         disk: any Disk, clock: any WallClock, buckets: (any BackupStores)? = nil,
         tell: @escaping @Sendable (String) -> Void = { _ in }
     ) {
@@ -154,12 +154,12 @@ public final class LogArchives: Sendable {
     }
 
     /// From here on, what is asked for is followed: nobody else does, for this controller leads.
-    public func begin() {
+    package func begin() {
         self.state.withLock { $0.leads = true }
     }
 
     /// Lets go of everything, so that another controller may go on.
-    public func end() async {
+    package func end() async {
         let all = self.state.withLock { state in
             defer { state = State() }
             return Array(state.followed.values)

@@ -1,8 +1,8 @@
-public import Backups
+package import Backups
 internal import Codecs
 internal import EtcdFiles
 internal import Glibc
-public import Platform
+package import Platform
 
 /// A directory with the archived log of one cluster, without gaps from one entry on.
 ///
@@ -11,7 +11,7 @@ public import Platform
 /// has none. `SEGMENT.times` says when entries were seen. Once old segments were removed, `start.json` says where the
 /// archive begins now. Its files are read by path through a disk, and small ones written through the store's files. Every call
 /// blocks.
-public struct ArchiveDirectory: Sendable {
+package struct ArchiveDirectory: Sendable {
     static let manifestSuffix = ".manifest.json"
     static let timesSuffix = ".times"
     /// Of the file with the ``StoredForm`` of a closed segment that is compressed or encrypted.
@@ -25,14 +25,14 @@ public struct ArchiveDirectory: Sendable {
     /// The largest file of time marks that is read, in bytes.
     private static let maximumTimes: Int64 = 64 << 20
 
-    public let path: String
+    package let path: String
     let disk: any Disk
     let files: any BackupFiles
     /// What the names of its files begin with in the store: empty, or with a `/` at its end.
     let folder: String
 
     /// One in a bucket can only be read; ``ArchiveRoot/directory(_:)`` gives one that can be changed.
-    public init(_ path: String, disk: any Disk) {
+    package init(_ path: String, disk: any Disk) {
         self.init(path, disk: disk, files: DirectoryFiles(path: path, disk: disk), folder: "")
     }
 
@@ -44,17 +44,17 @@ public struct ArchiveDirectory: Sendable {
     }
 
     /// What an archive holds.
-    public struct Catalog: Sendable, Hashable {
+    package struct Catalog: Sendable, Hashable {
         /// Oldest first, each following the one before it.
-        public var closed: [ArchivedSegment] = []
+        package var closed: [ArchivedSegment] = []
         /// Names of segments that have no manifest yet, in their order: one, or two where a crash came between opening one
         /// and closing the one before.
-        public var open: [String] = []
+        package var open: [String] = []
         /// What is wrong with each damaged file, by name.
-        public var damaged: [String: String] = [:]
+        package var damaged: [String: String] = [:]
 
         /// The entry before the archive's first, where older segments were removed.
-        public var start: LogPosition?
+        package var start: LogPosition?
 
         /// The names of all segments that have a manifest, oldest first, including those outside the ``Scope``.
         var closedNames: [String] = []
@@ -90,7 +90,7 @@ public struct ArchiveDirectory: Sendable {
 
     /// Reads every manifest and checks the size of every closed segment. The catalog names damaged files; errors are thrown
     /// where the archive, or a bucket with it, cannot be read at all.
-    public func catalog() throws(BackupError) -> Catalog { try self.catalog(.all) }
+    package func catalog() throws(BackupError) -> Catalog { try self.catalog(.all) }
 
     /// A catalog whose `closed` has only the segments of a scope.
     func catalog(_ scope: Scope) throws(BackupError) -> Catalog {
@@ -244,7 +244,7 @@ public struct ArchiveDirectory: Sendable {
     }
 
     /// Closes a segment that will not change any more: hashes it, and writes its manifest durably.
-    public func close(
+    package func close(
         _ name: String, cluster: String, clusterID: String, after: LogPosition, last: LogPosition, openedAt: Timestamp,
         closedAt: Timestamp
     ) throws(BackupError) -> ArchivedSegment {
@@ -268,7 +268,7 @@ public struct ArchiveDirectory: Sendable {
 
     /// Reads a closed segment again and compares it with its manifest.
     /// - Parameter progress: Called now and then with the bytes read.
-    public func verify(_ segment: ArchivedSegment, progress: ((Int64) -> Void)? = nil) throws(BackupError) {
+    package func verify(_ segment: ArchivedSegment, progress: ((Int64) -> Void)? = nil) throws(BackupError) {
         let (size, hash) = try self.hash(segment.name, progress: progress)
         guard size == segment.sizeBytes, hash == segment.sha256 else {
             throw BackupError(
@@ -288,7 +288,7 @@ public struct ArchiveDirectory: Sendable {
     // MARK: Times
 
     /// The time marks of a segment, oldest first.
-    public func times(of segment: String) throws(BackupError) -> [TimeMark] {
+    package func times(of segment: String) throws(BackupError) -> [TimeMark] {
         let path = "\(self.path)/\(segment)\(Self.timesSuffix)"
         guard try self.onDisk({ () throws(DiskError) in try self.disk.stat(path) }) != nil else { return [] }
         return try self.listedTimes(of: segment)
@@ -301,7 +301,7 @@ public struct ArchiveDirectory: Sendable {
     }
 
     /// Continues the marks of a segment. The rest of a line that an interrupted writer left is overwritten.
-    public func marker(of segment: String) throws(BackupError) -> TimeMarker {
+    package func marker(of segment: String) throws(BackupError) -> TimeMarker {
         let path = "\(self.path)/\(segment)\(Self.timesSuffix)"
         let isNew = try self.onDisk { () throws(DiskError) in try self.disk.stat(path) } == nil
         let end = isNew ? 0 : try TimeMarkText.read(try self.read(path, limit: Self.maximumTimes, self.disk), of: path).bytes

@@ -1,15 +1,15 @@
-public import Backups
+package import Backups
 internal import Codecs
 internal import Glibc
-public import Platform
+package import Platform
 
 /// Summarizes the segments of WAL archives for the ``BackupCatalog``. Every call blocks, and changes nothing.
 ///
 /// ``list(_:of:)`` finds missing files from names alone and reads few time marks: besides the listing, its cost
 /// does not grow with the size of the archive. ``verify(_:)`` reads one segment whole.
-public struct ArchiveInventory {
+package struct ArchiveInventory {
     /// Reads the records of a segment. Returns its last readable entry, if it has one, and what stops the reading there.
-    public typealias SegmentReader = (SegmentSummary, any Disk) throws(BackupError) -> (last: UInt64?, damage: String?)
+    package typealias SegmentReader = (SegmentSummary, any Disk) throws(BackupError) -> (last: UInt64?, damage: String?)
 
     /// ``compareWithManifests(_:)`` examines all segments of an archive up to this size, and otherwise this many at each end.
     private static let comparedCounts = (all: 32, ends: 4)
@@ -18,7 +18,7 @@ public struct ArchiveInventory {
     private static let datedCount = 8
 
     /// Reads segments that exist only in pieces too, and decodes them if the given disk does.
-    public private(set) var disk: any Disk
+    package private(set) var disk: any Disk
     /// Whether a file that cannot be read counts as lost. Otherwise it is an error. The user must have agreed to lose data.
     package var skipsUnreadableFiles = false
     /// Reads files as they are stored.
@@ -30,7 +30,7 @@ public struct ArchiveInventory {
     private let snapshotEntries: [String: [UInt64]]
 
     /// - Parameter snapshots: Those whose times are looked up.
-    public init(disk: any Disk, snapshots: [SnapshotManifest], readSegment: @escaping SegmentReader) {
+    package init(disk: any Disk, snapshots: [SnapshotManifest], readSegment: @escaping SegmentReader) {
         self.init(disk: disk, snapshots: snapshots, roots: [], readSegment: readSegment)
     }
 
@@ -49,7 +49,7 @@ public struct ArchiveInventory {
 
     /// The segments of the archives below a root such as `/srv/backups/archive`.
     /// - Parameter clusterIDs: The clusters whose archives are read; nil for all.
-    public func list(_ root: String, of clusterIDs: Set<String>?) throws(BackupError) -> [SegmentSummary] {
+    package func list(_ root: String, of clusterIDs: Set<String>?) throws(BackupError) -> [SegmentSummary] {
         try self.list(root, of: clusterIDs, comparesManifests: false)
     }
 
@@ -96,7 +96,7 @@ public struct ArchiveInventory {
     /// Reads every record of a segment, and compares where it ends with where it should.
     /// - Throws: ``BackupError/Code/needsIdentity`` if it cannot be decrypted, and its stored bytes are intact;
     ///   ``BackupError/Code/conflict`` if retention has removed it since it was listed.
-    public func verify(_ segment: SegmentSummary) throws(BackupError) -> SegmentSummary {
+    package func verify(_ segment: SegmentSummary) throws(BackupError) -> SegmentSummary {
         // The marks are read first: while an archive grows, the entries that they name are durable before them.
         let (marks, timesFailure) = try Self.marks(of: segment, isListed: false, self.disk, self.skipsUnreadableFiles)
         let expected = max(segment.last, segment.damage?.lostThrough ?? 0, marks.last?.index ?? 0)
@@ -170,7 +170,7 @@ public struct ArchiveInventory {
 
     /// Verifies the segments that do not match their manifests, and looks up their recipients. That takes a read of each
     /// manifest, so only the oldest and the newest segments of each archive are examined.
-    public func compareWithManifests(_ segments: [SegmentSummary]) throws(BackupError) -> [SegmentSummary] {
+    package func compareWithManifests(_ segments: [SegmentSummary]) throws(BackupError) -> [SegmentSummary] {
         try self.compareWithManifests(segments, on: self.source)
     }
 

@@ -1,4 +1,4 @@
-public import Backups
+package import Backups
 internal import Platform
 
 /// A part of a log segment that is still written, as a bucket keeps it, where nothing can be appended to a file.
@@ -6,33 +6,33 @@ internal import Platform
 /// Pieces are numbered from 0 on, without gaps. Each has what the segment and its time marks got since the one before, whose
 /// hash it names. So they make one chain, whoever writes them. The last one has the segment's manifest too: it closes the
 /// segment.
-public struct ArchivePiece: Sendable, Hashable {
+package struct ArchivePiece: Sendable, Hashable {
     /// What the folder of a segment's pieces has after the segment's name.
-    public static let folderSuffix = SnapshotDirectory.piecesSuffix
+    package static let folderSuffix = SnapshotDirectory.piecesSuffix
     /// The most bytes of log, time marks and manifest together that a writer puts into one.
-    public static let maximumBytes = 8 << 20
+    package static let maximumBytes = 8 << 20
 
     /// The segment's file, without a folder: `0000000000000000-0000000000000001.wal`.
-    public var segment: String
-    public var number: UInt64
+    package var segment: String
+    package var number: UInt64
     /// Names one life of a controller.
-    public var writer: String
+    package var writer: String
     /// Hexadecimal SHA-256 of the whole piece before; empty for number 0.
-    public var previous: String
+    package var previous: String
     /// The place of the first byte of ``log`` in the segment.
-    public var logStart: Int64
+    package var logStart: Int64
     /// As it is stored: compressed or encrypted if ``decodedLogSize`` is set.
-    public var log: [UInt8]
-    public var decodedLogSize: Int?
+    package var log: [UInt8]
+    package var decodedLogSize: Int?
     /// The place of the first byte of ``times`` in the segment's file of time marks.
-    public var timesStart: Int64
-    public var times: [UInt8]
+    package var timesStart: Int64
+    package var times: [UInt8]
     /// Empty, or the segment's manifest: this piece closes it.
-    public var manifest: [UInt8]
+    package var manifest: [UInt8]
     /// Whether it closes the segment without having the rest of it. The rest arrives only with the segment's whole file.
     package var omitsRest = false
 
-    public init(
+    package init(
         segment: String, number: UInt64, writer: String, previous: String, logStart: Int64, log: [UInt8], timesStart: Int64,
         times: [UInt8], manifest: [UInt8] = []
     ) {
@@ -48,11 +48,11 @@ public struct ArchivePiece: Sendable, Hashable {
     }
 
     /// How many bytes of the segment it has.
-    public var logSize: Int { self.decodedLogSize ?? self.log.count }
+    package var logSize: Int { self.decodedLogSize ?? self.log.count }
 
     /// The name of a piece's file. Names sort as the numbers do.
     /// - Parameter segment: With its folder, where the name is to have it.
-    public static func name(_ segment: String, _ number: UInt64) -> String {
+    package static func name(_ segment: String, _ number: UInt64) -> String {
         let digits = String(number)
         return "\(segment)\(Self.folderSuffix)/\(String(repeating: "0", count: max(0, 16 - digits.utf8.count)))\(digits)"
     }
@@ -75,7 +75,7 @@ extension ArchivePiece {
 
     /// The piece's file: a line of JSON that ends with its own checksum, then the bytes of the log, of the time marks and of
     /// the manifest. The line has their sizes and their hash.
-    public func encoded() -> [UInt8] {
+    package func encoded() -> [UInt8] {
         let body = self.log + self.times + self.manifest
         let kind = self.omitsRest ? Self.closingKind : self.decodedLogSize == nil ? Self.kind : Self.encodedKind
         var head: Mapping = [
@@ -95,7 +95,7 @@ extension ArchivePiece {
     }
 
     /// - Parameter path: Where the bytes are from, for errors.
-    public init(decoding bytes: [UInt8], of path: String) throws(BackupError) {
+    package init(decoding bytes: [UInt8], of path: String) throws(BackupError) {
         guard let end = bytes.prefix(Self.maximumHead).firstIndex(of: UInt8(ascii: "\n")) else {
             throw BackupError(.damaged, at: path, "is not a piece of a WAL archive: it does not start with a line of JSON")
         }

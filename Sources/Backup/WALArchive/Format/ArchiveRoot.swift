@@ -1,22 +1,22 @@
-public import Backups
+package import Backups
 internal import Glibc
-public import Platform
+package import Platform
 
 /// Which archive a directory is: `CLUSTERID-INDEX`, both hexadecimal.
-public struct ArchiveLocation: Hashable, Sendable {
-    public var clusterID: UInt64
+package struct ArchiveLocation: Hashable, Sendable {
+    package var clusterID: UInt64
     /// The entry that the archive begins after.
-    public var base: UInt64
+    package var base: UInt64
     /// Set for `CLUSTERID-INDEX-BRANCH`: segments that a copy received from a spool that was lost, and that the next spool wrote
     /// differently. A branch is restored and expires like any archive, but is never continued.
     package var branch: UInt32?
 
-    public init(clusterID: UInt64, base: UInt64) {
+    package init(clusterID: UInt64, base: UInt64) {
         self.clusterID = clusterID
         self.base = base
     }
 
-    public init?(_ name: String) {
+    package init?(_ name: String) {
         let parts = name.split(separator: "-", omittingEmptySubsequences: false)
         guard parts.count >= 2, let clusterID = UInt64(parts[0], radix: 16), let base = UInt64(parts[1], radix: 16) else {
             return nil
@@ -26,7 +26,7 @@ public struct ArchiveLocation: Hashable, Sendable {
         guard self.name == name else { return nil }
     }
 
-    public var name: String {
+    package var name: String {
         let digits = String(self.base, radix: 16)
         return "\(String(self.clusterID, radix: 16))-\(String(repeating: "0", count: 16 - digits.count))\(digits)"
             + (self.branch.map { "-\(String($0, radix: 16))" } ?? "")
@@ -35,16 +35,16 @@ public struct ArchiveLocation: Hashable, Sendable {
 
 /// The archives of a cluster's log in one store. Read by path through a disk; changed through the store's files. Every call
 /// blocks.
-public struct ArchiveRoot: Sendable {
+package struct ArchiveRoot: Sendable {
     /// `/srv/backups/archive`, or `s3://bucket/prefix/archive`.
-    public let path: String
+    package let path: String
     private let files: any BackupFiles
     /// The folder in the store's files; empty, or with a `/` at its end.
     private let folder: String
     private var disk: any Disk
 
     /// A directory of this machine.
-    public init(_ path: String, disk: any Disk) {
+    package init(_ path: String, disk: any Disk) {
         self.path = path
         self.files = DirectoryFiles(path: path, disk: disk)
         self.folder = ""
@@ -53,7 +53,7 @@ public struct ArchiveRoot: Sendable {
 
     /// The folder `archive` of a store.
     /// - Parameter disk: Reads the store's files by their URIs: a ``BackupDisk``.
-    public init(of files: any BackupFiles, disk: any Disk) {
+    package init(of files: any BackupFiles, disk: any Disk) {
         let folder = SnapshotDirectory.archiveName
         let uri = "\(files.uri)/\(folder.dropLast())"
         self.path = (try? SnapshotLocation.parse(uri))?.path ?? uri
@@ -70,7 +70,7 @@ public struct ArchiveRoot: Sendable {
     }
 
     /// The archives, sorted, without branches and those that are being removed; none where there is no such directory.
-    public func locations() throws(BackupError) -> [ArchiveLocation] {
+    package func locations() throws(BackupError) -> [ArchiveLocation] {
         try self.locationsWithBranches().filter { $0.branch == nil }
     }
 
@@ -86,7 +86,7 @@ public struct ArchiveRoot: Sendable {
 
     /// Whatever is there under any name, such as a copy that somebody has made. Hidden files, and archives that are being
     /// removed, are left out.
-    public func names() throws(DiskError) -> [String] {
+    package func names() throws(DiskError) -> [String] {
         let all: [String]
         do throws(DiskError) { all = try self.disk.list(self.path) } catch {
             if [ENOENT, ENOTDIR].contains(error.code) { return [] }
@@ -103,18 +103,18 @@ public struct ArchiveRoot: Sendable {
         return names
     }
 
-    public func directory(_ location: ArchiveLocation) -> ArchiveDirectory {
+    package func directory(_ location: ArchiveLocation) -> ArchiveDirectory {
         ArchiveDirectory(
             "\(self.path)/\(location.name)", disk: self.disk, files: self.files, folder: "\(self.folder)\(location.name)/")
     }
 
     /// Takes a whole archive out of sight at once, so that nobody ever sees a part of one. Its files go with ``sweep()``.
-    public func retire(_ location: ArchiveLocation) throws(BackupError) {
+    package func retire(_ location: ArchiveLocation) throws(BackupError) {
         try self.files.retire("\(self.folder)\(location.name)/")
     }
 
     /// Removes the files of archives that were retired, now or before a crash.
-    public func sweep() throws(BackupError) {
+    package func sweep() throws(BackupError) {
         for entry in try self.files.entries(self.folder) { try self.files.removeRetired(entry) }
     }
 }

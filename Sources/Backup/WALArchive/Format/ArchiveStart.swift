@@ -1,6 +1,6 @@
-public import Backups
+package import Backups
 internal import EtcdFiles
-public import Platform
+package import Platform
 
 /// Where an archive begins since older segments were removed. It is written before they go, to prove that nothing after it is
 /// missing.
@@ -49,7 +49,7 @@ extension ArchiveDirectory {
     /// Nothing is removed while any segment or manifest is missing, or one of those to be removed does not match its manifest.
     /// - Returns: Whether any was removed.
     @discardableResult
-    public func prune(through index: UInt64) throws(BackupError) -> Bool { try self.prune(through: index) { true } }
+    package func prune(through index: UInt64) throws(BackupError) -> Bool { try self.prune(through: index) { true } }
 
     /// - Parameter mayRemove: Asked before the new start is recorded, and again before files are deleted. A reader that begins
     ///   after the second question sees the new start.
@@ -145,7 +145,7 @@ extension ArchiveDirectory {
     }
 
     /// The first mark that proves an entry; nil while there is none.
-    public func proof(of index: UInt64) throws(BackupError) -> TimeMark? {
+    package func proof(of index: UInt64) throws(BackupError) -> TimeMark? {
         // After retention, the oldest snapshot ends in one of the first segments.
         if let oldest = try self.oldestSegments(), let last = oldest.last, last.index > index,
             let mark = try self.firstMark(from: index, in: oldest.map(\.description))
@@ -166,7 +166,7 @@ extension ArchiveDirectory {
     }
 
     /// The time of the newest mark or, without open segments, when the newest one was closed; nil for an empty archive.
-    public func lastMark() throws(BackupError) -> Timestamp? {
+    package func lastMark() throws(BackupError) -> Timestamp? {
         let catalog = try self.endsCatalog()
         for name in catalog.open.reversed() {
             if let mark = try self.times(of: name).last { return mark.time }

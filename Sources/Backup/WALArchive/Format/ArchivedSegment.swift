@@ -1,26 +1,26 @@
-public import Backups
-public import Platform
+package import Backups
+package import Platform
 
 /// The manifest of one closed segment of an archived log. It has the hash of the manifest before it, so that a missing or
 /// changed one shows.
-public struct ArchivedSegment: Sendable, Hashable {
+package struct ArchivedSegment: Sendable, Hashable {
     /// The segment's file, beside its manifest.
-    public var name: String
-    public var cluster: String
+    package var name: String
+    package var cluster: String
     /// Hexadecimal.
-    public var clusterID: String
+    package var clusterID: String
     /// The entry before its first, and its last.
-    public var after: LogPosition
-    public var last: LogPosition
-    public var openedAt: Timestamp
-    public var closedAt: Timestamp
-    public var sizeBytes: Int64
+    package var after: LogPosition
+    package var last: LogPosition
+    package var openedAt: Timestamp
+    package var closedAt: Timestamp
+    package var sizeBytes: Int64
     /// Hexadecimal SHA-256 of the file.
-    public var sha256: String
+    package var sha256: String
     /// Hexadecimal SHA-256 of the manifest file of the segment before; empty for the first.
-    public var previous: String
+    package var previous: String
 
-    public init(
+    package init(
         name: String, cluster: String, clusterID: String, after: LogPosition, last: LogPosition, openedAt: Timestamp,
         closedAt: Timestamp, sizeBytes: Int64, sha256: String, previous: String
     ) {

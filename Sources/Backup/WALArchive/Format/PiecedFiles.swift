@@ -1,24 +1,24 @@
-public import Backups
-public import Platform
+package import Backups
+package import Platform
 internal import Synchronization
 
 /// What the pieces of an open segment hold together.
-public struct PiecedSegment: Sendable {
+package struct PiecedSegment: Sendable {
     /// The number that the next piece gets.
-    public var next: UInt64
+    package var next: UInt64
     /// Hexadecimal SHA-256 of the last piece.
-    public var head: String
+    package var head: String
     /// The bytes of the segment, unless ``isEncoded``.
-    public var log: [UInt8]
+    package var log: [UInt8]
     /// The size of the decoded segment.
-    public var logSize: Int
+    package var logSize: Int
     /// Whether any piece is compressed or encrypted.
-    public var isEncoded: Bool
-    public var times: [UInt8]
+    package var isEncoded: Bool
+    package var times: [UInt8]
     /// Empty while the segment is open.
-    public var manifest: [UInt8]
+    package var manifest: [UInt8]
     /// Who wrote the last piece.
-    public var writer: String
+    package var writer: String
     /// The tag of each piece's file, in order.
     var tags: [String] = []
 }
@@ -28,7 +28,7 @@ public struct PiecedSegment: Sendable {
 ///
 /// Of pieces that were read, the bytes of one segment are kept, and of others what their files look like. So each piece is
 /// read once while one segment grows.
-public final class PiecedFiles: BackupFiles {
+package final class PiecedFiles: BackupFiles {
     /// How many segments are remembered.
     private static let maxChains = 128
     /// How often pieces that vanish while they are read are looked for again.
@@ -40,7 +40,7 @@ public final class PiecedFiles: BackupFiles {
     private let chains = Mutex<[PieceChain]>([])
 
     /// - Parameter readsAtOnce: How many pieces are read at the same time, each on a thread. A segment can have hundreds.
-    public init(_ files: any BackupFiles, readsAtOnce: Int = 1) {
+    package init(_ files: any BackupFiles, readsAtOnce: Int = 1) {
         self.files = files
         self.readsAtOnce = max(1, readsAtOnce)
     }
@@ -48,7 +48,7 @@ public final class PiecedFiles: BackupFiles {
     /// What the pieces of a segment hold, up to the first that is missing, damaged or does not follow the one before.
     /// - Parameter segment: With its folder: `archive/CLUSTERID-BASE/SEGMENT.wal`.
     /// - Returns: Nil where there are none.
-    public func pieces(of segment: String) throws(BackupError) -> PiecedSegment? {
+    package func pieces(of segment: String) throws(BackupError) -> PiecedSegment? {
         try self.chain(of: segment, needsAll: true).whole
     }
 
@@ -67,10 +67,10 @@ public final class PiecedFiles: BackupFiles {
 
     // MARK: Reading
 
-    public var uri: String { self.files.uri }
-    public var limitation: String? { self.files.limitation }
+    package var uri: String { self.files.uri }
+    package var limitation: String? { self.files.limitation }
 
-    public func list(_ prefix: String) throws(BackupError) -> [BackupFile] {
+    package func list(_ prefix: String) throws(BackupError) -> [BackupFile] {
         let wide = Self.wide(prefix)
         var attempt = 1
         while true {
@@ -83,7 +83,7 @@ public final class PiecedFiles: BackupFiles {
         }
     }
 
-    public func entries(_ folder: String) throws(BackupError) -> [BackupFile] {
+    package func entries(_ folder: String) throws(BackupError) -> [BackupFile] {
         let entries = try self.files.entries(folder)
         let folders = entries.compactMap { Self.segment(ofFolder: $0.name) }
         guard !folders.isEmpty else { return entries }
@@ -95,13 +95,13 @@ public final class PiecedFiles: BackupFiles {
         return Self.sorted(more, among: entries)
     }
 
-    public func stat(_ name: String) throws(BackupError) -> BackupFile? {
+    package func stat(_ name: String) throws(BackupError) -> BackupFile? {
         if let file = try self.files.stat(name) { return file }
         guard let segment = Self.segment(of: name) else { return nil }
         return try self.files(of: segment).first { $0.name == name }
     }
 
-    public func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+    package func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
         do throws(BackupError) { return try self.files.read(name, at: offset, count: count) } catch {
             guard error.code == .notFound, let segment = Self.segment(of: name),
                 let file = try self.files(of: segment).first(where: { $0.name == name })
@@ -111,7 +111,7 @@ public final class PiecedFiles: BackupFiles {
     }
 
     /// A file made of pieces can be read as it was found for as long as those are there, whatever came after them.
-    public func read(_ file: BackupFile, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+    package func read(_ file: BackupFile, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
         guard file.tag.hasPrefix(PieceChain.tagPrefix), let segment = Self.segment(of: file.name) else {
             return try self.files.read(file, at: offset, count: count)
         }
@@ -262,14 +262,14 @@ public final class PiecedFiles: BackupFiles {
     // MARK: Writing
 
     @discardableResult
-    public func put(_ name: String, _ bytes: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
+    package func put(_ name: String, _ bytes: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
         try self.files.put(name, bytes, if: condition)
     }
-    public func upload(_ name: String) throws(BackupError) -> any BackupUpload { try self.files.upload(name) }
-    public func remove(_ names: [String]) throws(BackupError) { try self.files.remove(names) }
-    public func freeBytes() -> Int64? { self.files.freeBytes() }
-    public func sweep() throws(BackupError) { try self.files.sweep() }
-    public func removeLeftovers(_ files: [BackupFile], of mark: BackupFile, newest: Timestamp) throws(BackupError) {
+    package func upload(_ name: String) throws(BackupError) -> any BackupUpload { try self.files.upload(name) }
+    package func remove(_ names: [String]) throws(BackupError) { try self.files.remove(names) }
+    package func freeBytes() -> Int64? { self.files.freeBytes() }
+    package func sweep() throws(BackupError) { try self.files.sweep() }
+    package func removeLeftovers(_ files: [BackupFile], of mark: BackupFile, newest: Timestamp) throws(BackupError) {
         try self.files.removeLeftovers(files, of: mark, newest: newest)
     }
 }
@@ -288,7 +288,7 @@ extension PiecedFiles: BulkOperations {
 
 extension PiecedFiles {
     /// The same files, which refuse every change once the writer has lost the store.
-    public func fenced(for writer: StoreWriter) -> PiecedFiles {
+    package func fenced(for writer: StoreWriter) -> PiecedFiles {
         PiecedFiles(FencedFiles(files: self.files, writer: writer), readsAtOnce: self.readsAtOnce)
     }
 }

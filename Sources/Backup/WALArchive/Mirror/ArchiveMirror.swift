@@ -1,7 +1,7 @@
-public import Backups
-public import Codecs
+package import Backups
+package import Codecs
 internal import EtcdWire
-public import Platform
+package import Platform
 
 /// Uploads the archives of a spool, the directory in which a ``LogArchiver`` writes, to a backup store. "Bucket" stands for any
 /// store here: a directory is written in the same way.
@@ -9,39 +9,39 @@ public import Platform
 /// No file in a store is ever appended to, so an open segment grows there as numbered pieces. A closed one is the same
 /// files as in the spool. Owned by one thread; every call blocks, for as long as a network takes. After an error the same
 /// mirror goes on, and so does a new one, on this machine or another.
-public final class ArchiveMirror {
-    public struct Settings: Sendable, Hashable {
+package final class ArchiveMirror {
+    package struct Settings: Sendable, Hashable {
         /// How old an entry may be before it is sent.
-        public var lag: Duration = .seconds(3)
+        package var lag: Duration = .seconds(3)
         /// How many bytes of a segment one piece has at most, unless a single record is larger.
-        public var pieceBytes = 4 << 20
+        package var pieceBytes = 4 << 20
         /// How often the time is sent while no entry follows.
-        public var quiet: Duration = .seconds(60)
+        package var quiet: Duration = .seconds(60)
         /// How long the pieces of a closed segment stay at least. No request can be so late that it takes a number that
         /// became free.
-        public var removesPiecesAfter: Duration = .seconds(3600)
+        package var removesPiecesAfter: Duration = .seconds(3600)
         /// How often it is looked whether the closed segments are still there. That costs a listing of the archive.
-        public var checks: Duration = .seconds(3600)
+        package var checks: Duration = .seconds(3600)
         /// How the records of segments are stored. Time marks and manifests are always plain.
-        public var encoding = Encoding.plain
+        package var encoding = Encoding.plain
 
-        public init() {}
+        package init() {}
     }
 
     /// What the bucket has.
-    public struct Sent: Sendable, Hashable {
+    package struct Sent: Sendable, Hashable {
         /// The entry before the archive's first.
-        public var base: LogPosition
+        package var base: LogPosition
         /// When the archive began.
-        public var openedAt: Timestamp
-        public var position: LogPosition
+        package var openedAt: Timestamp
+        package var position: LogPosition
         /// All that was committed until then is in the bucket.
-        public var completeUntil: Timestamp?
-        public var clusterID: UInt64
+        package var completeUntil: Timestamp?
+        package var clusterID: UInt64
         /// While closed segments wait to be uploaded: when the first of them was opened. They may be an earlier controller's.
         var backlogSince: Timestamp?
 
-        public init(
+        package init(
             base: LogPosition, openedAt: Timestamp, position: LogPosition, completeUntil: Timestamp?, clusterID: UInt64
         ) {
             self.base = base
@@ -81,7 +81,7 @@ public final class ArchiveMirror {
     ///   - spool: The directory that holds the cluster's archives on this machine.
     ///   - cluster: What the manifests are marked with.
     ///   - disk: Reads the spool, and by its URI the bucket: a `BackupDisk`.
-    public init(
+    package init(
         spool: String, files: PiecedFiles, cluster: String, disk: any Disk, settings: Settings = Settings()
     ) {
         self.spool = ArchiveRoot(spool, disk: disk)
@@ -95,7 +95,7 @@ public final class ArchiveMirror {
     var bucket: ArchiveRoot { ArchiveRoot(of: self.files, disk: self.disk).readingPieces }
 
     /// What a person may want to know of the calls since this was asked last: sentences without their full stops.
-    public func takeNews() -> [String] {
+    package func takeNews() -> [String] {
         let archives = self.archives.sorted { $0.key.name < $1.key.name }
         return archives.flatMap { ArchiveHousekeeper.news(of: $0.value) }
     }
@@ -272,7 +272,7 @@ public final class ArchiveMirror {
 
     /// Up to which entry of which archive the spool may be pruned; nil while there is nothing to prune. All entries
     /// (`UInt64.max`) of one that nobody writes any more.
-    public var safe: (ArchiveLocation, through: UInt64)? {
+    package var safe: (ArchiveLocation, through: UInt64)? {
         if let location = self.whole.min(by: { $0.base < $1.base }) { return (location, .max) }
         // The newest closed segment in the bucket stays here too: by it the two are compared.
         guard let live, let closed = self.archives[live]?.closed, closed.after.index > live.base else { return nil }

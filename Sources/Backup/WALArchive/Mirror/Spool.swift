@@ -1,21 +1,21 @@
-public import Backups
-public import Platform
+package import Backups
+package import Platform
 
 /// How far an archive on this machine is durable, after a round of its archiver.
-public struct Spooled: Sendable, Hashable {
-    public var location: ArchiveLocation
+package struct Spooled: Sendable, Hashable {
+    package var location: ArchiveLocation
     /// The open segment: all before it are closed.
-    public var segment: String
+    package var segment: String
     /// How many bytes of the open segment, and of its time marks, are durable and will not change.
-    public var logBytes: Int64
-    public var timesBytes: Int64
-    public var position: LogPosition
+    package var logBytes: Int64
+    package var timesBytes: Int64
+    package var position: LogPosition
     /// All that was committed until then is in the archive.
-    public var completeUntil: Timestamp?
+    package var completeUntil: Timestamp?
     /// When the round was.
-    public var at: Timestamp
+    package var at: Timestamp
 
-    public init(
+    package init(
         location: ArchiveLocation, segment: String, logBytes: Int64, timesBytes: Int64, position: LogPosition,
         completeUntil: Timestamp?, at: Timestamp
     ) {

@@ -4,7 +4,7 @@ internal import Platform
 ///
 /// Format: age v1, https://c2sp.org/age. A further stanza, which age ignores, lists the ``AgeRecipient/id`` of each recipient,
 /// so that an error can name the key that is needed.
-public struct AgeHeader: Sendable {
+package struct AgeHeader: Sendable {
     private struct Stanza {
         var arguments: [String]
         var body: [UInt8] = []
@@ -24,7 +24,7 @@ public struct AgeHeader: Sendable {
     private var mac: [UInt8] = []
 
     /// The IDs of the recipients of an encrypted file that Quorate wrote; empty for any other file. They are not authenticated.
-    public static func recipientIDs(of file: ArraySlice<UInt8>) -> [String] {
+    package static func recipientIDs(of file: ArraySlice<UInt8>) -> [String] {
         (try? AgeHeader(parsing: file))?.recipientIDs ?? []
     }
 

@@ -1,11 +1,11 @@
-public import Platform
+package import Platform
 
 /// A public X25519 key of age, written `age1…`. It can only encrypt.
-public struct AgeRecipient: Sendable, Hashable, CustomStringConvertible {
+package struct AgeRecipient: Sendable, Hashable, CustomStringConvertible {
     let key: [UInt8]
 
     /// Nil if the text is not such a key, or its checksum is wrong.
-    public init?(_ text: String) {
+    package init?(_ text: String) {
         guard let key = Bech32.decodeKey(text, prefix: "age") else { return nil }
         self.key = key
     }
@@ -14,19 +14,19 @@ public struct AgeRecipient: Sendable, Hashable, CustomStringConvertible {
         self.key = key
     }
 
-    public var description: String { Bech32.encode(self.key, prefix: "age") }
+    package var description: String { Bech32.encode(self.key, prefix: "age") }
 
     /// The first 16 characters: enough to tell keys apart, and not enough to encrypt to this one.
-    public var id: String { String(self.description.prefix(16)) }
+    package var id: String { String(self.description.prefix(16)) }
 }
 
 /// A private X25519 key of age, written `AGE-SECRET-KEY-1…`. Printing it shows only its recipient.
-public struct AgeIdentity: Sendable, CustomStringConvertible, CustomReflectable {
+package struct AgeIdentity: Sendable, CustomStringConvertible, CustomReflectable {
     /// The largest identity file, in bytes.
     package static let maxFileSize = 1 << 20
 
     let key: [UInt8]
-    public let recipient: AgeRecipient
+    package let recipient: AgeRecipient
 
     init(key: [UInt8]) throws(CodecError) {
         self.key = key
@@ -49,7 +49,7 @@ public struct AgeIdentity: Sendable, CustomStringConvertible, CustomReflectable 
     }
 
     /// Reads an identity file. Blocks.
-    public static func all(inFile path: String, on disk: any Disk) throws(CodecError) -> [AgeIdentity] {
+    package static func all(inFile path: String, on disk: any Disk) throws(CodecError) -> [AgeIdentity] {
         guard !self.appears(in: path) else {
             throw CodecError(.invalidKey, "a private key was given instead of the path of an identity file")
         }
@@ -66,7 +66,7 @@ public struct AgeIdentity: Sendable, CustomStringConvertible, CustomReflectable 
 
     /// Reads a file as `age-keygen` writes it: one identity on each line, and comments after `#`.
     /// - Parameter source: Where the file is from, for errors.
-    public static func all(in file: [UInt8], from source: String) throws(CodecError) -> [AgeIdentity] {
+    package static func all(in file: [UInt8], from source: String) throws(CodecError) -> [AgeIdentity] {
         func invalid(_ what: String) -> CodecError { CodecError(.invalidKey, "\(source) \(what)") }
         guard file.count <= self.maxFileSize else { throw invalid("is too large to be an identity file") }
         if ContentFormat(of: file) == .age || file.starts(with: "-----BEGIN AGE".utf8) {
@@ -87,6 +87,6 @@ public struct AgeIdentity: Sendable, CustomStringConvertible, CustomReflectable 
         return identities
     }
 
-    public var description: String { "the identity of \(self.recipient.id)" }
-    public var customMirror: Mirror { Mirror(self, children: ["recipient": self.recipient]) }
+    package var description: String { "the identity of \(self.recipient.id)" }
+    package var customMirror: Mirror { Mirror(self, children: ["recipient": self.recipient]) }
 }

@@ -1,10 +1,10 @@
 /// What the etcd `KV` service tells, for those who change nothing.
-public protocol KeyValueReader: Sendable {
+package protocol KeyValueReader: Sendable {
     func range(_ request: RangeRequest) async throws(EtcdError) -> RangeResponse
 }
 
 /// Keys and values, as the etcd `KV` service offers them.
-public protocol KeyValueClient: KeyValueReader {
+package protocol KeyValueClient: KeyValueReader {
     func put(_ request: PutRequest) async throws(EtcdError) -> PutResponse
     func deleteRange(_ request: DeleteRangeRequest) async throws(EtcdError) -> DeleteRangeResponse
     func txn(_ request: TxnRequest) async throws(EtcdError) -> TxnResponse
@@ -12,7 +12,7 @@ public protocol KeyValueClient: KeyValueReader {
 }
 
 /// Change streams, as the etcd `Watch` service offers them.
-public protocol WatchClient: Sendable {
+package protocol WatchClient: Sendable {
     /// Opens one watch and hands each response to `onResponse`, in order, until the server cancels it (the response with
     /// `canceled` is delivered first, then the call returns), the connection is lost (throws), or the task is cancelled
     /// (throws an error whose code is `canceled`).
@@ -22,7 +22,7 @@ public protocol WatchClient: Sendable {
 }
 
 /// Leases, as the etcd `Lease` service offers them.
-public protocol LeaseClient: Sendable {
+package protocol LeaseClient: Sendable {
     func leaseGrant(_ request: LeaseGrantRequest) async throws(EtcdError) -> LeaseGrantResponse
     func leaseRevoke(_ request: LeaseRevokeRequest) async throws(EtcdError) -> LeaseRevokeResponse
     /// One keep-alive. The response's TTL is 0 when the lease is gone.
@@ -31,10 +31,10 @@ public protocol LeaseClient: Sendable {
 }
 
 /// The store of the controller's own state: the embedded one, or any etcd cluster.
-public typealias StoreClient = KeyValueClient & WatchClient & LeaseClient
+package typealias StoreClient = KeyValueClient & WatchClient & LeaseClient
 
 /// Membership, as the etcd `Cluster` service offers it.
-public protocol ClusterClient: Sendable {
+package protocol ClusterClient: Sendable {
     func memberList(_ request: MemberListRequest) async throws(EtcdError) -> MemberListResponse
     func memberAdd(_ request: MemberAddRequest) async throws(EtcdError) -> MemberAddResponse
     func memberRemove(_ request: MemberRemoveRequest) async throws(EtcdError) -> MemberRemoveResponse
@@ -43,7 +43,7 @@ public protocol ClusterClient: Sendable {
 }
 
 /// Maintenance of one member, as the etcd `Maintenance` service offers it. Each call concerns the member it is sent to.
-public protocol MaintenanceClient: Sendable {
+package protocol MaintenanceClient: Sendable {
     func status() async throws(EtcdError) -> StatusResponse
     func alarm(_ request: AlarmRequest) async throws(EtcdError) -> AlarmResponse
     func defragment() async throws(EtcdError) -> DefragmentResponse
@@ -57,13 +57,13 @@ public protocol MaintenanceClient: Sendable {
 }
 
 /// What the etcd `Auth` service tells of a cluster's users.
-public protocol AuthReader: Sendable {
+package protocol AuthReader: Sendable {
     /// Whether authentication is enabled, so that etcd asks everybody for a user. The question may become an entry of the log.
     func isAuthEnabled() async throws(EtcdError) -> Bool
 }
 
 /// A change of a cluster's users that the etcd `Auth` service makes.
-public enum UserChange: Sendable, Hashable, CustomStringConvertible, CustomReflectable {
+package enum UserChange: Sendable, Hashable, CustomStringConvertible, CustomReflectable {
     case addUser(String, password: String)
     case deleteUser(String)
     case addRole(String)
@@ -72,7 +72,7 @@ public enum UserChange: Sendable, Hashable, CustomStringConvertible, CustomRefle
     case enableAuthentication
 
     /// Without the password, as the mirror.
-    public var description: String {
+    package var description: String {
         switch self {
         case .addUser(let name, _): "add the user \(name)"
         case .deleteUser(let name): "delete the user \(name)"
@@ -82,19 +82,19 @@ public enum UserChange: Sendable, Hashable, CustomStringConvertible, CustomRefle
         case .enableAuthentication: "enable authentication"
         }
     }
-    public var customMirror: Mirror { Mirror(self, children: []) }
+    package var customMirror: Mirror { Mirror(self, children: []) }
 }
 
 /// Users and roles, as the etcd `Auth` service keeps them.
-public protocol AuthClient: AuthReader {
+package protocol AuthClient: AuthReader {
     func changeUsers(_ change: UserChange) async throws(EtcdError)
 }
 
 /// All calls to a cluster, through client URLs of its members.
-public typealias EtcdConnection = KeyValueClient & WatchClient & LeaseClient & ClusterClient & MaintenanceClient & AuthClient
+package typealias EtcdConnection = KeyValueClient & WatchClient & LeaseClient & ClusterClient & MaintenanceClient & AuthClient
 
 /// Opens connections. The gRPC one in production; a simulated one in tests.
-public protocol EtcdConnector: Sendable {
+package protocol EtcdConnector: Sendable {
     /// A connection that tries the given client URLs in order and fails over among them. Opening does no I/O; the first
     /// call does. Each call ends within `timeout`, streams excepted.
     /// - Parameter credentials: Its certificates are for `https` URLs; nil shows none and trusts what the system trusts.
@@ -104,7 +104,7 @@ public protocol EtcdConnector: Sendable {
 }
 
 extension EtcdConnector {
-    public func connect(to endpoints: [String], timeout: Duration) -> any EtcdConnection {
+    package func connect(to endpoints: [String], timeout: Duration) -> any EtcdConnection {
         self.connect(to: endpoints, timeout: timeout, as: nil)
     }
 }

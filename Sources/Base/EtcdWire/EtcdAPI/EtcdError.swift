@@ -1,25 +1,25 @@
 /// A failed call to etcd. The message is the server's own where it sent one (`etcdserver: mvcc: required revision has been
 /// compacted`), since clients distinguish errors by it.
-public struct EtcdError: Error, Hashable, CustomStringConvertible {
-    public var code: Code
-    public var message: String
+package struct EtcdError: Error, Hashable, CustomStringConvertible {
+    package var code: Code
+    package var message: String
     /// Whether no server can have acted on the request: it was never sent, or was refused before it was read.
-    public var isUnsent: Bool
+    package var isUnsent: Bool
     /// Whether the call ended with an HTTP/2 reset instead of a status. The code then does not show whether it took effect.
     package var isStreamReset = false
 
-    public init(_ code: Code, _ message: String, isUnsent: Bool = false) {
+    package init(_ code: Code, _ message: String, isUnsent: Bool = false) {
         self.code = code
         self.message = message
         self.isUnsent = isUnsent
     }
 
-    public var description: String {
+    package var description: String {
         self.message.isEmpty ? "\(self.code)" : self.message
     }
 
     /// The gRPC status codes.
-    public enum Code: Int, Sendable, Hashable {
+    package enum Code: Int, Sendable, Hashable {
         case ok = 0
         case canceled, unknown, invalidArgument, deadlineExceeded, notFound, alreadyExists, permissionDenied
         case resourceExhausted, failedPrecondition, aborted, outOfRange, unimplemented, `internal`, unavailable, dataLoss
@@ -27,17 +27,17 @@ public struct EtcdError: Error, Hashable, CustomStringConvertible {
     }
 
     /// Whether the server answered that it does not know the caller, or does not let it do that. So it runs, and did nothing.
-    public var needsUser: Bool {
+    package var needsUser: Bool {
         // A certificate that is not accepted ends the call before it is sent, and is about no user.
         if self.code == .permissionDenied || self.code == .unauthenticated && !self.isUnsent { return true }
         return self.needsLogin || [.userNotFound, .permissionDenied, .authFailed].contains(self.kind)
     }
 
     /// Whether the server wants a login, or another one than it had: the same call may succeed after one.
-    public var needsLogin: Bool { [.userEmpty, .invalidAuthToken, .oldAuthRevision].contains(self.kind) }
+    package var needsLogin: Bool { [.userEmpty, .invalidAuthToken, .oldAuthRevision].contains(self.kind) }
 
     /// Whether the call may have taken effect although it failed: the reply was lost or late.
-    public var mayHaveHappened: Bool {
+    package var mayHaveHappened: Bool {
         if self.needsUser { return false }
         return switch self.code {
         case .deadlineExceeded, .unavailable, .canceled, .unknown, .internal: !self.isUnsent

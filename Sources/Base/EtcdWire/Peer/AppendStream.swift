@@ -24,13 +24,13 @@ struct AppendStreamPosition: Sendable, Hashable {
 
 /// Writes etcd's `msgappv2` stream: what goes on from where the stream stands goes as its entries and the commit index,
 /// any other message whole.
-public struct AppendStreamEncoder: Sendable {
+package struct AppendStreamEncoder: Sendable {
     private var position = AppendStreamPosition()
 
-    public init() {}
+    package init() {}
 
     /// Appends a message's frame.
-    public mutating func encode(_ message: RaftMessage, into bytes: inout [UInt8]) {
+    package mutating func encode(_ message: RaftMessage, into bytes: inout [UInt8]) {
         if message.isLinkHeartbeat {
             bytes.append(AppendStreamPosition.FrameType.linkHeartbeat.rawValue)
         } else if self.position.continues(in: message) {
@@ -48,7 +48,7 @@ public struct AppendStreamEncoder: Sendable {
 }
 
 /// Reads etcd's `msgappv2` stream from chunks of any size.
-public struct AppendStreamDecoder: PeerStreamDecoder {
+package struct AppendStreamDecoder: PeerStreamDecoder {
     private let local: UInt64
     private let remote: UInt64
     private let limit: Int
@@ -78,17 +78,17 @@ public struct AppendStreamDecoder: PeerStreamDecoder {
     ///   - local: The member that reads; the receiver of what is sent without a message around it.
     ///   - remote: The member that writes.
     ///   - limit: The largest message, and the largest frame of entries, accepted, in bytes.
-    public init(local: UInt64, remote: UInt64, limit: Int = MessageStreamDecoder.maximumMessageSize) {
+    package init(local: UInt64, remote: UInt64, limit: Int = MessageStreamDecoder.maximumMessageSize) {
         self.local = local
         self.remote = remote
         self.limit = limit
     }
 
-    public mutating func receive(_ chunk: some Sequence<UInt8>) {
+    package mutating func receive(_ chunk: some Sequence<UInt8>) {
         self.queue.append(chunk)
     }
 
-    public mutating func next() throws(PeerStreamError) -> RaftMessage? {
+    package mutating func next() throws(PeerStreamError) -> RaftMessage? {
         while true {
             switch try self.step() {
             case .needsMore: return nil
@@ -98,7 +98,7 @@ public struct AppendStreamDecoder: PeerStreamDecoder {
         }
     }
 
-    public func finish() throws(PeerStreamError) {
+    package func finish() throws(PeerStreamError) {
         if case .type = self.state { return }
         throw PeerStreamError(.truncated, offset: self.frame)
     }

@@ -1,22 +1,22 @@
 extension RaftMessage {
     /// Says on a stream that nothing is to be said: it keeps the connection, and the receiver drops it.
-    public static let linkHeartbeat = RaftMessage(.heartbeat)
+    package static let linkHeartbeat = RaftMessage(.heartbeat)
 
-    public var isLinkHeartbeat: Bool { self.kind == .heartbeat && self.from == 0 && self.to == 0 }
+    package var isLinkHeartbeat: Bool { self.kind == .heartbeat && self.from == 0 && self.to == 0 }
 }
 
 /// Writes etcd's `message` stream: each message after its length, a big-endian number of 8 bytes.
-public struct MessageStreamEncoder: Sendable {
-    public init() {}
+package struct MessageStreamEncoder: Sendable {
+    package init() {}
 
     /// Appends a message's frame.
-    public func encode(_ message: RaftMessage, into bytes: inout [UInt8]) {
+    package func encode(_ message: RaftMessage, into bytes: inout [UInt8]) {
         bytes.appendSized(message)
     }
 }
 
 /// Reads the messages of a stream as its bytes come.
-public protocol PeerStreamDecoder: Sendable {
+package protocol PeerStreamDecoder: Sendable {
     /// Takes the next bytes, however they were cut.
     mutating func receive(_ chunk: some Sequence<UInt8>)
 
@@ -28,9 +28,9 @@ public protocol PeerStreamDecoder: Sendable {
 }
 
 /// Reads etcd's `message` stream from chunks of any size.
-public struct MessageStreamDecoder: PeerStreamDecoder {
+package struct MessageStreamDecoder: PeerStreamDecoder {
     /// The largest message that etcd accepts on a stream: 512 MiB.
-    public static let maximumMessageSize = 512 << 20
+    package static let maximumMessageSize = 512 << 20
 
     private let limit: Int
     private var queue = ByteQueue()
@@ -38,15 +38,15 @@ public struct MessageStreamDecoder: PeerStreamDecoder {
     private var coming: (offset: Int, size: Int)?
 
     /// - Parameter limit: The largest message accepted, in bytes.
-    public init(limit: Int = Self.maximumMessageSize) {
+    package init(limit: Int = Self.maximumMessageSize) {
         self.limit = limit
     }
 
-    public mutating func receive(_ chunk: some Sequence<UInt8>) {
+    package mutating func receive(_ chunk: some Sequence<UInt8>) {
         self.queue.append(chunk)
     }
 
-    public mutating func next() throws(PeerStreamError) -> RaftMessage? {
+    package mutating func next() throws(PeerStreamError) -> RaftMessage? {
         if self.coming == nil {
             let offset = self.queue.offset
             guard let size = self.queue.takeNumber() else { return nil }
@@ -63,7 +63,7 @@ public struct MessageStreamDecoder: PeerStreamDecoder {
     /// What came after the latest message.
     mutating func rest() -> [UInt8] { Array(self.queue.takeAll()) }
 
-    public func finish() throws(PeerStreamError) {
+    package func finish() throws(PeerStreamError) {
         if let coming = self.coming { throw PeerStreamError(.truncated, offset: coming.offset) }
         if self.queue.count > 0 { throw PeerStreamError(.truncated, offset: self.queue.offset) }
     }

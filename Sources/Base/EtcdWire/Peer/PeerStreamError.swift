@@ -1,20 +1,20 @@
 /// Why bytes that a peer sent are not what its protocol says, and where that was seen. The connection is to be closed.
-public struct PeerStreamError: Error, Hashable, CustomStringConvertible {
-    public var problem: Problem
+package struct PeerStreamError: Error, Hashable, CustomStringConvertible {
+    package var problem: Problem
     /// Bytes from the start of the stream to the frame concerned.
-    public var offset: Int
+    package var offset: Int
 
-    public init(_ problem: Problem, offset: Int) {
+    package init(_ problem: Problem, offset: Int) {
         self.problem = problem
         self.offset = offset
     }
 
-    public var description: String {
+    package var description: String {
         "malformed peer stream at byte \(self.offset): \(self.problem)"
     }
 
     /// What was wrong.
-    public enum Problem: Sendable, Hashable, CustomStringConvertible {
+    package enum Problem: Sendable, Hashable, CustomStringConvertible {
         case message(WireError)
         case tooLarge(size: UInt64, limit: Int)
         case unknownType(UInt8)
@@ -24,7 +24,7 @@ public struct PeerStreamError: Error, Hashable, CustomStringConvertible {
         /// The stream ended within a frame.
         case truncated
 
-        public var description: String {
+        package var description: String {
             switch self {
             case .message(let error): "\(error)"
             case .tooLarge(let size, let limit): "\(size) bytes where at most \(limit) are allowed"

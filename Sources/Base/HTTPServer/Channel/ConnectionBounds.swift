@@ -1,10 +1,10 @@
-public import NIOCore
+package import NIOCore
 internal import Network
 internal import Synchronization
 
 /// What one address may take of a listener's room: no client can keep the others out, be it by many connections, or by
 /// handshakes that it never ends.
-public final class ConnectionBounds: Sendable {
+package final class ConnectionBounds: Sendable {
     private struct Counts {
         var connections = 0
         var handshakes = 0
@@ -23,13 +23,13 @@ public final class ConnectionBounds: Sendable {
     ///   - connections: A quarter of them may be of one address. Those from this machine are not bounded: behind a proxy here
     ///     all clients are one.
     ///   - handshakes: Those of TLS that may be under way at once; a quarter of them of one address.
-    public init(connections: Int, handshakes: Int) {
+    package init(connections: Int, handshakes: Int) {
         self.connections = connections
         self.handshakes = handshakes
     }
 
     /// - Returns: Whether a new connection may stay. It is counted until it closes.
-    public func admit(_ channel: any Channel) -> Bool {
+    package func admit(_ channel: any Channel) -> Bool {
         guard let address = channel.remoteAddress?.ipAddress, !ConnectionLimiter.Client.address(address).isLocal else {
             return true
         }
@@ -51,7 +51,7 @@ public final class ConnectionBounds: Sendable {
     /// Puts TLS into the pipeline of a new connection, before anything else is there.
     ///
     /// - Throws: When too many have not agreed on theirs yet.
-    public func secure(
+    package func secure(
         _ channel: any Channel, _ security: HTTPServerConfiguration.Security, timeout: TimeAmount
     ) throws {
         guard security.allowsClearText else { return try self.secure(channel, security, after: nil, timeout) }

@@ -149,13 +149,13 @@ extension ConnectionLimiter.Client {
 }
 
 /// Why a connection cannot stay.
-public enum ConnectionRefusal: Hashable, Sendable, CustomStringConvertible {
+package enum ConnectionRefusal: Hashable, Sendable, CustomStringConvertible {
     /// The client has its share of them, and uses all.
     case client(String, connections: Int)
     /// All that the server has room for are in use.
     case full(connections: Int)
 
-    public var description: String {
+    package var description: String {
         switch self {
         case .client(let name, let count):
             "too many connections from \(name): all \(count) are in use; end some of them, or try again later"
@@ -164,7 +164,7 @@ public enum ConnectionRefusal: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// 429 where the client can do something about it, else 503.
-    public var response: HTTP1Response {
+    package var response: HTTP1Response {
         switch self {
         case .client: HTTP1Response(.tooManyRequests, "text/plain; charset=utf-8", "\(self)\n")
         case .full: HTTP1Response(.serviceUnavailable, "text/plain; charset=utf-8", "\(self)\n")

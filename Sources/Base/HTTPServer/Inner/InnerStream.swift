@@ -3,13 +3,13 @@ internal import Platform
 internal import Synchronization
 
 /// What a call of this process says of itself besides its messages.
-public struct InnerRequest: Sendable {
+package struct InnerRequest: Sendable {
     /// Its header fields, in lower case. `grpc-timeout` ends the call as it would end a client's.
-    public var metadata: [(String, String)]
+    package var metadata: [(String, String)]
     /// As ``CallContext/commonName``.
-    public var commonName: String?
+    package var commonName: String?
 
-    public init(metadata: [(String, String)] = [], commonName: String? = nil) {
+    package init(metadata: [(String, String)] = [], commonName: String? = nil) {
         self.metadata = metadata
         self.commonName = commonName
     }
@@ -19,7 +19,7 @@ extension HTTPServer {
     /// Calls a unary method of this server from within the process, as a client would. A cancelled task cancels the call.
     ///
     /// - Throws: The status of a call that failed.
-    public func call(_ path: String, _ message: [UInt8], _ request: InnerRequest) async throws(GRPCStatus) -> [UInt8] {
+    package func call(_ path: String, _ message: [UInt8], _ request: InnerRequest) async throws(GRPCStatus) -> [UInt8] {
         guard message.count <= self.configuration.limits.maxMessageSize else {
             let limit = self.configuration.limits.maxMessageSize
             throw GRPCStatus(.resourceExhausted, "grpc: received message larger than max (\(message.count) vs. \(limit))")
@@ -52,7 +52,7 @@ extension HTTPServer {
     /// - Parameter onMessage: Is given the answers one by one: the next one when it has returned. Meanwhile the method's writer
     ///   is told to wait, once ``HTTPServerConfiguration/Limits/streamHighMark`` is reached. False cancels the call.
     /// - Throws: The status of a call that cannot begin.
-    public func stream(
+    package func stream(
         _ path: String, _ request: InnerRequest, onMessage: @escaping @Sendable ([UInt8]) async -> Bool
     ) throws(GRPCStatus) -> InnerStream {
         InnerStream(self, try self.innerPlace(path), request, onMessage)
@@ -109,7 +109,7 @@ struct InnerCallHandle: Sendable {
 }
 
 /// A streaming call that this process makes to its own server. It goes on until either side ends it, whoever keeps this.
-public final class InnerStream: Sendable {
+package final class InnerStream: Sendable {
     private let place: InnerCallHandle
     /// Gives the answers to the caller.
     private let reader: Task<GRPCStatus, Never>
@@ -146,15 +146,15 @@ public final class InnerStream: Sendable {
     }
 
     /// Sends a message. After the end of the call, or of this side of it, there is nobody to take it.
-    public func send(_ message: [UInt8]) { self.place.turn { $0.send(message) } }
+    package func send(_ message: [UInt8]) { self.place.turn { $0.send(message) } }
 
     /// Says that no more messages come.
-    public func end() { self.place.turn { $0.end() } }
+    package func end() { self.place.turn { $0.end() } }
 
-    public func cancel() { self.reader.cancel() }
+    package func cancel() { self.reader.cancel() }
 
     /// Waits until the last answer has been taken, and says how the call ended. A waiting task that is cancelled cancels it.
-    public func status() async -> GRPCStatus {
+    package func status() async -> GRPCStatus {
         await withTaskCancellationHandler {
             await self.reader.value
         } onCancel: {

@@ -1,5 +1,5 @@
 internal import Crypto
-public import Platform
+package import Platform
 internal import SwiftASN1
 internal import X509
 
@@ -11,7 +11,7 @@ extension Authority {
     ///   - key: PEM: RSA, ECDSA or Ed25519.
     ///   - paths: Where the two stand, for errors.
     /// - Throws: ``CertificateError`` where the two do not belong together, or make no authority.
-    public init(
+    package init(
         certificate: String, key: String, from paths: (certificate: String, key: String), now: Timestamp
     ) throws(CertificateError) {
         let block = try PEM.privateKey(key, paths.key)

@@ -1,30 +1,30 @@
 internal import Crypto
 internal import FoundationEssentials
-public import Platform
+package import Platform
 internal import SwiftASN1
 internal import X509
 
 /// A certificate authority with its key. Keys that are made here are P-256: etcd 3.4, Go, OpenSSL and BoringSSL all take them.
-public struct Authority: Sendable {
+package struct Authority: Sendable {
     /// PEM.
-    public let certificate: String
-    public let facts: CertificateFacts
+    package let certificate: String
+    package let facts: CertificateFacts
     let own: Certificate
     let key: Certificate.PrivateKey
     /// See ``SecretBox``: 32 bytes where it is P-256, and else a PEM text.
-    public let privateKey: [UInt8]
+    package let privateKey: [UInt8]
 
     /// Whom a certificate is for.
-    public struct Request: Sendable, Hashable {
+    package struct Request: Sendable, Hashable {
         /// The common name: with etcd's auth, the user. Empty for a certificate without one.
-        public var name: String
+        package var name: String
         /// Names and addresses at which a server is reached.
-        public var hosts: [String]
+        package var hosts: [String]
         /// Whether it may serve as well as call.
-        public var isServer: Bool
-        public var ends: Timestamp
+        package var isServer: Bool
+        package var ends: Timestamp
 
-        public init(name: String, hosts: [String] = [], isServer: Bool = false, ends: Timestamp) {
+        package init(name: String, hosts: [String] = [], isServer: Bool = false, ends: Timestamp) {
             self.name = name
             self.hosts = hosts
             self.isServer = isServer
@@ -33,7 +33,7 @@ public struct Authority: Sendable {
     }
 
     /// Makes a new authority, valid from an hour before `now`: clocks differ.
-    public init(name: String, now: Timestamp, ends: Timestamp) throws(CertificateError) {
+    package init(name: String, now: Timestamp, ends: Timestamp) throws(CertificateError) {
         let key = P256.Signing.PrivateKey()
         self.key = .init(key)
         self.privateKey = [UInt8](key.rawRepresentation)
@@ -48,7 +48,7 @@ public struct Authority: Sendable {
     }
 
     /// Reads back what ``certificate`` and ``privateKey`` gave.
-    public init(certificate: String, privateKey: [UInt8]) throws(CertificateError) {
+    package init(certificate: String, privateKey: [UInt8]) throws(CertificateError) {
         self.certificate = certificate
         self.own = try PEM.certificates(certificate, "the CA's certificate")[0]
         self.privateKey = privateKey
@@ -66,7 +66,7 @@ public struct Authority: Sendable {
     /// Issues a certificate and a fresh key for it.
     ///
     /// - Returns: PEM: the certificate, then the key, so that one file replaces both at once.
-    public func issue(_ request: Request, now: Timestamp) throws(CertificateError) -> String {
+    package func issue(_ request: Request, now: Timestamp) throws(CertificateError) -> String {
         let key = P256.Signing.PrivateKey()
         return try self.issue(request, publicKey: .init(key.publicKey), now: now) + key.pemRepresentation + "\n"
     }
@@ -74,7 +74,7 @@ public struct Authority: Sendable {
     /// Issues a certificate for a key that its owner keeps.
     ///
     /// - Parameter publicKey: PEM.
-    public func issue(_ request: Request, publicKey: String, now: Timestamp) throws(CertificateError) -> String {
+    package func issue(_ request: Request, publicKey: String, now: Timestamp) throws(CertificateError) -> String {
         let key: Certificate.PublicKey
         do { key = try Certificate.PublicKey(pemEncoded: publicKey) } catch {
             throw CertificateError("the public key cannot be read: \(error)")
@@ -112,7 +112,7 @@ public struct Authority: Sendable {
     /// only the older one to it.
     ///
     /// - Returns: PEM.
-    public func signed(by older: Authority) throws(CertificateError) -> String {
+    package func signed(by older: Authority) throws(CertificateError) -> String {
         try Self.made("the certificate for \(self.facts.name)") {
             try Certificate(
                 version: .v3, serialNumber: Certificate.SerialNumber(), publicKey: self.own.publicKey,

@@ -1,23 +1,23 @@
 internal import Crypto
 internal import FoundationEssentials
-public import Platform
+package import Platform
 internal import SwiftASN1
 internal import X509
 
 /// What a certificate says of itself.
-public struct CertificateFacts: Sendable, Hashable {
+package struct CertificateFacts: Sendable, Hashable {
     /// The common name; empty where there is none.
-    public var name: String
-    public var issuer: String
-    public var begins: Timestamp
-    public var ends: Timestamp
+    package var name: String
+    package var issuer: String
+    package var begins: Timestamp
+    package var ends: Timestamp
     /// The first 16 hexadecimal digits of its SHA-256.
-    public var id: String
+    package var id: String
 
     /// Reads every certificate of a PEM text, in order.
     ///
     /// - Parameter source: What the text is, for errors: a path.
-    public static func read(_ text: String, from source: String) throws(CertificateError) -> [CertificateFacts] {
+    package static func read(_ text: String, from source: String) throws(CertificateError) -> [CertificateFacts] {
         try PEM.certificates(text, source).map(CertificateFacts.init)
     }
 

@@ -1,10 +1,10 @@
-public import NIOCore
-public import NIOSSL
-public import Platform
+package import NIOCore
+package import NIOSSL
+package import Platform
 internal import Synchronization
 
 /// TLS for the connections that a client opens: who it is, and which servers it believes.
-public final class ClientSecurity: Sendable {
+package final class ClientSecurity: Sendable {
     private struct Loaded: Sendable {
         var context: NIOSSLContext
         var material: TLSMaterial
@@ -24,7 +24,7 @@ public final class ClientSecurity: Sendable {
     ///   - verifies: Whether servers must show a certificate that is good; where not, any will do, and only listeners are kept
     ///     out.
     ///   - log: Told which changed files cannot be used.
-    public init(
+    package init(
         files: TLSFiles, disk: any Disk, protocols: [String] = [], allowedNames: [String] = [], allowedHosts: [String] = [],
         verifies: Bool = true, log: @escaping @Sendable (String) -> Void
     ) throws(CertificateError) {
@@ -44,7 +44,7 @@ public final class ClientSecurity: Sendable {
     /// - Parameters:
     ///   - certificate: Nil: none is shown.
     ///   - authorities: Nil for those that the system trusts.
-    public init(
+    package init(
         certificate: String?, key: String?, authorities: String?, protocols: [String] = []
     ) throws(CertificateError) {
         let material = try TLSMaterial(certificate: certificate, key: key, authorities: authorities)
@@ -56,13 +56,13 @@ public final class ClientSecurity: Sendable {
     }
 
     /// Why the last server that was refused was: the handshake's own error does not say.
-    public var lastRefusal: CertificateError? { self.refusal.withLock(\.self) }
+    package var lastRefusal: CertificateError? { self.refusal.withLock(\.self) }
 
     /// For a new connection; it goes first in its pipeline.
     ///
     /// - Parameter host: The name or address that was called. The server's certificate must be for it.
     /// - Parameter onRefusal: Told why the server is refused. On any thread, possibly after the event loop has shut down.
-    public func makeHandler(
+    package func makeHandler(
         for channel: any Channel, to host: String, onRefusal: @escaping @Sendable (CertificateError) -> Void = { _ in }
     ) throws(CertificateError) -> NIOSSLClientHandler {
         let loaded = self.loaded()
@@ -87,7 +87,7 @@ public final class ClientSecurity: Sendable {
     ///
     /// - Returns: Done once the server is believed. Fails with a ``CertificateError`` where one of the two is not, or with what
     ///   happened to the connection.
-    public func secure(_ channel: any Channel, to host: String, timeout: TimeAmount) throws -> EventLoopFuture<Void> {
+    package func secure(_ channel: any Channel, to host: String, timeout: TimeAmount) throws -> EventLoopFuture<Void> {
         let promise = channel.eventLoop.makePromise(of: Void.self)
         let refused = Refusal()
         do {

@@ -1,8 +1,8 @@
-public import NIOSSL
+package import NIOSSL
 
 extension TLSConfiguration {
     /// The signatures that the other side may use. BoringSSL's default lacks P-521 and Ed25519, which etcd accepts.
-    public static let acceptedSignatures: [SignatureAlgorithm] = [
+    package static let acceptedSignatures: [SignatureAlgorithm] = [
         .ecdsaSecp256R1Sha256, .rsaPssRsaeSha256, .rsaPkcs1Sha256, .ecdsaSecp384R1Sha384, .rsaPssRsaeSha384, .rsaPkcs1Sha384,
         .ecdsaSecp521R1Sha512, .rsaPssRsaeSha512, .rsaPkcs1Sha512, .ed25519, .rsaPkcs1Sha1,
     ]
@@ -11,7 +11,7 @@ extension TLSConfiguration {
     /// - Parameters:
     ///   - certificate: PEM, as are the others. Nil: none is shown.
     ///   - authorities: Nil for those that the system trusts.
-    public static func client(
+    package static func client(
         certificate: String?, key: String?, authorities: String?
     ) throws(CertificateError) -> TLSConfiguration {
         var configuration = TLSConfiguration.makeClientConfiguration()

@@ -1,9 +1,9 @@
 internal import NIOSSL
 
 /// A failed handshake in words.
-public enum HandshakeFailure {
+package enum HandshakeFailure {
     /// What the other side said of our certificate, or of the connection; nil where an error is about something else.
-    public static func reason(_ error: any Error) -> String? {
+    package static func reason(_ error: any Error) -> String? {
         switch TLSFailure(error) {
         case .certificateRejected(.required): "it requires a client certificate"
         case .certificateRejected(.unknownCA): "it does not trust the CA of the client certificate"
@@ -33,5 +33,5 @@ public enum HandshakeFailure {
     }
 
     /// Whether a connection has just ended without the farewell of TLS, as when its other end is killed.
-    public static func isEnd(_ error: any Error) -> Bool { error as? NIOSSLError == .uncleanShutdown }
+    package static func isEnd(_ error: any Error) -> Bool { error as? NIOSSLError == .uncleanShutdown }
 }

@@ -1,18 +1,18 @@
-public import Platform
+package import Platform
 
 /// Tokens that say themselves whose they are: JSON Web Tokens (RFC 7519), as etcd signs them with `--auth-token jwt,…`.
 /// Members need not remember them.
-public struct JWTTokens: Sendable {
+package struct JWTTokens: Sendable {
     /// `RS256` and so on: what a token's header must say.
-    public let method: String
+    package let method: String
     /// How long a token is good.
-    public let lifetime: Duration
+    package let lifetime: Duration
     private let key: TokenKey
 
     /// - Parameter setting: `jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=10m`. With `HS…` the private key is the
     ///   file's bytes. With a public key alone, tokens are read and none are signed.
     /// - Throws: ``CertificateError`` which names the option or the file that cannot be used.
-    public init(_ setting: String, disk: any Disk) throws(CertificateError) {
+    package init(_ setting: String, disk: any Disk) throws(CertificateError) {
         let options = try Self.options(of: setting)
         guard let method = options["sign-method"].flatMap(TokenMethod.init) else {
             let all = TokenMethod.allCases.map(\.rawValue).joined(separator: ", ")
@@ -34,7 +34,7 @@ public struct JWTTokens: Sendable {
     /// A token with these claims, which are JSON.
     ///
     /// - Throws: ``CertificateError`` where there is only a public key.
-    public func sign(claims: [UInt8]) throws(CertificateError) -> String {
+    package func sign(claims: [UInt8]) throws(CertificateError) -> String {
         // As etcd says it.
         guard let sign = self.key.sign else { throw CertificateError("auth: token signing attempted with verify-only key") }
         let header = Array(#"{"alg":"\#(self.method)","typ":"JWT"}"#.utf8)
@@ -47,7 +47,7 @@ public struct JWTTokens: Sendable {
 
     /// The header and the claims of a token, both JSON; nil where it is none, or is not signed with the key by ``method``.
     /// Whether they hold is for the caller to say.
-    public func content(of token: String) -> (header: [UInt8], claims: [UInt8])? {
+    package func content(of token: String) -> (header: [UInt8], claims: [UInt8])? {
         let parts = token.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
         guard parts.count == 3, let header = Self.decode(parts[0]), let claims = Self.decode(parts[1]),
             let signature = Self.decode(parts[2]),

@@ -1,25 +1,25 @@
 internal import Crypto
-public import Platform
+package import Platform
 internal import SwiftASN1
 internal import X509
 
 /// What a machine shows to join a controller, and by which it knows the controller: until when it is good, a proof that the
 /// authority's owner made it, and the authority's fingerprint. Nothing of it is stored.
-public struct JoinToken: Sendable, CustomStringConvertible {
+package struct JoinToken: Sendable, CustomStringConvertible {
     /// Seconds since 1970.
     private let ends: Int64
     private let proof: String
     /// The SHA-256 of the authority's certificate, hexadecimal.
-    public let fingerprint: String
+    package let fingerprint: String
 
-    public init(by authority: Authority, ends: Timestamp) {
+    package init(by authority: Authority, ends: Timestamp) {
         self.ends = ends.seconds
         self.proof = Self.proof(ends.seconds, authority)
         self.fingerprint = Self.fingerprint(of: authority.certificate)
     }
 
     /// Nil where the text is no token.
-    public init?(_ text: String) {
+    package init?(_ text: String) {
         let parts = text.split(separator: ".", omittingEmptySubsequences: false)
         guard parts.count == 3, let ends = Int64(parts[0], radix: 36), parts[1].count == 32, parts[2].count == 64 else {
             return nil
@@ -29,10 +29,10 @@ public struct JoinToken: Sendable, CustomStringConvertible {
         self.fingerprint = String(parts[2])
     }
 
-    public var description: String { "\(String(self.ends, radix: 36)).\(self.proof).\(self.fingerprint)" }
+    package var description: String { "\(String(self.ends, radix: 36)).\(self.proof).\(self.fingerprint)" }
 
     /// Why an authority's owner does not accept it; nil where it does.
-    public func refusal(by authority: Authority, now: Timestamp) -> String? {
+    package func refusal(by authority: Authority, now: Timestamp) -> String? {
         let expected = Self.proof(self.ends, authority)
         // Every character is compared, so that the time taken tells nothing.
         let difference = zip(self.proof.utf8, expected.utf8).reduce(0) { $0 | ($1.0 ^ $1.1) }
@@ -43,7 +43,7 @@ public struct JoinToken: Sendable, CustomStringConvertible {
     }
 
     /// - Parameter certificate: PEM.
-    public static func fingerprint(of certificate: String) -> String {
+    package static func fingerprint(of certificate: String) -> String {
         let bytes = (try? PEM.certificates(certificate, "the CA").first?.serializeAsPEM().derBytes) ?? []
         return hexadecimal(SHA256.hash(data: bytes))
     }

@@ -2,7 +2,7 @@ internal import Synchronization
 
 /// Says who was refused, and why. Whoever knocks without end must not fill the disk: the same is said once a minute, and
 /// no more than so much in all.
-public final class RefusalLog: Sendable {
+package final class RefusalLog: Sendable {
     private struct State {
         var began = ContinuousClock.now
         var said: Set<String> = []
@@ -14,10 +14,10 @@ public final class RefusalLog: Sendable {
     private let state = Mutex(State())
     private let log: @Sendable (String) -> Void
 
-    public init(_ log: @escaping @Sendable (String) -> Void) { self.log = log }
+    package init(_ log: @escaping @Sendable (String) -> Void) { self.log = log }
 
     /// - Parameter text: May hold what a client has sent; it is cut to a length.
-    public func write(_ text: String) {
+    package func write(_ text: String) {
         let text = String(text.prefix(500))
         let (isSaid, unsaid) = self.state.withLock { state in
             var unsaid = 0

@@ -1,8 +1,8 @@
 internal import Crypto
-public import Platform
+package import Platform
 
 /// Encrypts what a controller keeps in its store, with a key from a file that is never in that store (AES-256-GCM).
-public struct SecretBox: Sendable {
+package struct SecretBox: Sendable {
     private let key: SymmetricKey
     private let path: String
 
@@ -10,7 +10,7 @@ public struct SecretBox: Sendable {
     ///
     /// - Parameter isMade: Whether to make it where it is missing. A new one opens nothing.
     /// - Throws: ``CertificateError`` where it cannot be read or written, or is no key file.
-    public init(file path: String, disk: any Disk, isMade: Bool = true) throws(CertificateError) {
+    package init(file path: String, disk: any Disk, isMade: Bool = true) throws(CertificateError) {
         self.path = path
         let bytes: [UInt8]
         do throws(DiskError) {
@@ -32,13 +32,13 @@ public struct SecretBox: Sendable {
     }
 
     /// - Parameter context: What the secret belongs to. It opens only with the same.
-    public func seal(_ secret: [UInt8], for context: String) -> [UInt8] {
+    package func seal(_ secret: [UInt8], for context: String) -> [UInt8] {
         guard let box = try? AES.GCM.seal(secret, using: self.key, authenticating: Array(context.utf8)), let all = box.combined
         else { preconditionFailure("AES-GCM takes any bytes with a key of 256 bits") }
         return [UInt8](all)
     }
 
-    public func open(_ sealed: [UInt8], for context: String) throws(CertificateError) -> [UInt8] {
+    package func open(_ sealed: [UInt8], for context: String) throws(CertificateError) -> [UInt8] {
         do {
             return [UInt8](
                 try AES.GCM.open(

@@ -1,35 +1,35 @@
-public import NIOCore
-public import NIOSSL
-public import Platform
+package import NIOCore
+package import NIOSSL
+package import Platform
 internal import SwiftASN1
 internal import Synchronization
 internal import X509
 
 /// TLS for the connections that a server accepts: who it is, and which clients it lets in. Files that change on disk are used
 /// for new connections.
-public final class ServerSecurity: Sendable {
+package final class ServerSecurity: Sendable {
     /// What etcd's settings say of one kind of listener.
-    public struct Rules: Sendable, Hashable {
-        public var files: TLSFiles
+    package struct Rules: Sendable, Hashable {
+        package var files: TLSFiles
         /// Whether a client must show a certificate by one of the authorities; where none are named, by one that the system
         /// trusts.
-        public var requiresCertificate: Bool
+        package var requiresCertificate: Bool
         /// The common names that clients may have, and the hosts that their certificates may be for. Empty for any.
-        public var allowedNames: [String] = []
-        public var allowedHosts: [String] = []
+        package var allowedNames: [String] = []
+        package var allowedHosts: [String] = []
         /// Whether a certificate that names hosts must name the one that the client comes from, as between peers.
-        public var comparesAddress = false
+        package var comparesAddress = false
         /// Names as in Go: `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`. Empty for the defaults. TLS 1.3 has its own.
-        public var cipherSuites: [String] = []
-        public var minimumVersion = TLSVersion.tlsv12
-        public var maximumVersion: TLSVersion?
+        package var cipherSuites: [String] = []
+        package var minimumVersion = TLSVersion.tlsv12
+        package var maximumVersion: TLSVersion?
         /// What the client may speak (ALPN), the one that the server likes best first: its order counts, not the client's. By
         /// default who can speak HTTP/1 does, and gRPC offers nothing but h2.
-        public var protocols = ["http/1.1", "h2"]
+        package var protocols = ["http/1.1", "h2"]
         /// How long a connection that the server closes waits for the client's `close_notify`.
-        public var closeTimeoutSeconds: Int64 = 5
+        package var closeTimeoutSeconds: Int64 = 5
 
-        public init(files: TLSFiles, requiresCertificate: Bool) {
+        package init(files: TLSFiles, requiresCertificate: Bool) {
             self.files = files
             self.requiresCertificate = requiresCertificate
         }
@@ -46,7 +46,7 @@ public final class ServerSecurity: Sendable {
 
     /// - Parameter log: Told why a client is refused, and which changed files cannot be used.
     /// - Throws: ``CertificateError`` which names the file that cannot be used.
-    public init(_ rules: Rules, disk: any Disk, log: @escaping @Sendable (String) -> Void) throws(CertificateError) {
+    package init(_ rules: Rules, disk: any Disk, log: @escaping @Sendable (String) -> Void) throws(CertificateError) {
         self.rules = rules
         self.refusals = RefusalLog(log)
         self.loaded = try Reloading(
@@ -58,7 +58,7 @@ public final class ServerSecurity: Sendable {
     }
 
     /// For a connection that was accepted; it goes first in its pipeline.
-    public func makeHandler(for channel: any Channel) -> NIOSSLServerHandler {
+    package func makeHandler(for channel: any Channel) -> NIOSSLServerHandler {
         let loaded = self.loaded.current
         guard self.rules.requiresCertificate else { return NIOSSLServerHandler(context: loaded.context) }
         let address = channel.remoteAddress?.ipAddress
@@ -77,7 +77,7 @@ public final class ServerSecurity: Sendable {
     ///   - after: The handler that it goes behind; nil for the end.
     ///   - timeout: How long the client may take to make itself known.
     ///   - onEnd: Told once, when the handshake is over, however it went.
-    public func secure(
+    package func secure(
         _ channel: any Channel, after handler: (any ChannelHandler)? = nil, timeout: TimeAmount, onEnd: @escaping () -> Void
     ) throws {
         let handlers: [any ChannelHandler] = [
@@ -88,7 +88,7 @@ public final class ServerSecurity: Sendable {
     }
 
     /// Says in the log why a client is not served.
-    public func refuse(_ address: String?, _ reason: CertificateError) {
+    package func refuse(_ address: String?, _ reason: CertificateError) {
         self.refusals.write("refused a client from \(address ?? "a socket"): \(reason)")
     }
 
@@ -127,7 +127,7 @@ public final class ServerSecurity: Sendable {
 
 extension NIOSSLServerHandler {
     /// The common name in the certificate that the client showed and that was accepted: with etcd's auth, its user.
-    public var clientName: String? {
+    package var clientName: String? {
         guard let bytes = try? self.peerCertificate?.toDERBytes() else { return nil }
         return try? Certificate(derEncoded: bytes).subject.commonName
     }

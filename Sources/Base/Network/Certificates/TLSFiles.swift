@@ -1,20 +1,20 @@
 internal import NIOSSL
-public import Platform
+package import Platform
 internal import SwiftASN1
 internal import Synchronization
 internal import X509
 
 /// PEM files of one side of connections. The certificate and the key may be the same file.
-public struct TLSFiles: Sendable, Hashable {
+package struct TLSFiles: Sendable, Hashable {
     /// The own certificate, and behind it those between it and the authority. Nil: none is shown.
-    public var certificate: String?
-    public var key: String?
+    package var certificate: String?
+    package var key: String?
     /// The authorities that the other side's certificate may be by.
-    public var authorities: String?
+    package var authorities: String?
     /// What those have revoked.
-    public var revoked: String?
+    package var revoked: String?
 
-    public init(certificate: String?, key: String?, authorities: String?, revoked: String? = nil) {
+    package init(certificate: String?, key: String?, authorities: String?, revoked: String? = nil) {
         self.certificate = certificate
         self.key = key
         self.authorities = authorities
@@ -24,7 +24,7 @@ public struct TLSFiles: Sendable, Hashable {
     /// What the files hold, checked: for clients whose connections others make.
     ///
     /// - Throws: ``CertificateError`` which names the file that cannot be used.
-    public func texts(
+    package func texts(
         on disk: any Disk
     ) throws(CertificateError) -> (certificate: String?, key: String?, authorities: String?) {
         _ = try TLSMaterial(self, disk)
@@ -92,7 +92,7 @@ struct TLSMaterial: Sendable {
 }
 
 /// What is made of files, made anew once they have changed: looked at once a second at most, when it is asked for.
-public final class Reloading<Value: Sendable>: Sendable {
+package final class Reloading<Value: Sendable>: Sendable {
     private struct State {
         var value: Value
         var seen: [FileInfo?]
@@ -106,7 +106,7 @@ public final class Reloading<Value: Sendable>: Sendable {
     private let state: Mutex<State>
 
     /// - Parameter onFailure: Told when changed files cannot be used. What was made before stays in use.
-    public init(
+    package init(
         _ files: TLSFiles, _ disk: any Disk, onFailure: @escaping @Sendable (CertificateError) -> Void,
         make: @escaping @Sendable () throws(CertificateError) -> Value
     ) throws(CertificateError) {
@@ -119,7 +119,7 @@ public final class Reloading<Value: Sendable>: Sendable {
         self.state = Mutex(State(value: try make(), seen: seen, lookedAt: .now))
     }
 
-    public var current: Value {
+    package var current: Value {
         self.state.withLock { state in
             guard .now - state.lookedAt >= .seconds(1) else { return state.value }
             state.lookedAt = .now

@@ -1,23 +1,23 @@
 internal import Platform
 
 /// A member's client URL: `http://host:port`, or `unix:///path`.
-public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
-    public var scheme: Scheme
+package struct Endpoint: Hashable, Sendable, CustomStringConvertible {
+    package var scheme: Scheme
     /// A name or an address; an IPv6 address without its brackets.
-    public var host: String
+    package var host: String
     /// Zero for a Unix domain socket.
-    public var port: Int
+    package var port: Int
     private let socket: SocketURL?
 
     var socketPath: String? { self.socket?.path }
 
     /// How bytes travel.
-    public enum Scheme: String, Hashable, Sendable {
+    package enum Scheme: String, Hashable, Sendable {
         case http, https
     }
 
     /// Reads a URL. The scheme may be left out, as with `etcdctl --endpoints`, and is `http` then.
-    public init(_ url: String) throws(EndpointError) {
+    package init(_ url: String) throws(EndpointError) {
         let socket = SocketURL(url)
         self.socket = socket
         if let socket {
@@ -41,7 +41,7 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
         self.host = try Self.host(host, of: url)
     }
 
-    public var description: String { self.socket?.description ?? "\(self.scheme.rawValue)://\(self.authority)" }
+    package var description: String { self.socket?.description ?? "\(self.scheme.rawValue)://\(self.authority)" }
 
     /// The host and port, as in a URL.
     var authority: String {
@@ -62,9 +62,9 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
 }
 
 /// Lists of client URLs, as `--store` takes them.
-public enum Endpoints {
+package enum Endpoints {
     /// Reads a comma-separated list. Each URL comes out in one spelling, once, in the order given.
-    public static func parse(_ list: String) throws(EndpointError) -> [String] {
+    package static func parse(_ list: String) throws(EndpointError) -> [String] {
         var endpoints: [String] = []
         for item in list.split(separator: ",", omittingEmptySubsequences: false) {
             let url = String(item.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed())
@@ -77,15 +77,15 @@ public enum Endpoints {
 }
 
 /// Why a text is not a client URL.
-public struct EndpointError: Error, Hashable, CustomStringConvertible {
+package struct EndpointError: Error, Hashable, CustomStringConvertible {
     /// The text as given.
-    public var text: String
-    public var reason: String
+    package var text: String
+    package var reason: String
 
-    public init(_ text: String, _ reason: String) {
+    package init(_ text: String, _ reason: String) {
         self.text = text
         self.reason = reason
     }
 
-    public var description: String { "\"\(self.text)\": \(self.reason)" }
+    package var description: String { "\"\(self.text)\": \(self.reason)" }
 }

@@ -1,30 +1,30 @@
-public import EtcdWire
+package import EtcdWire
 internal import Synchronization
 
 /// Opens connections to real clusters, over gRPC. Connections to the same endpoint share one HTTP/2 connection.
-public final class GRPCConnector: EtcdConnector {
+package final class GRPCConnector: EtcdConnector {
     let dialer: Dialer
     private let configuration: Configuration
     private let state = Mutex(State())
 
     /// How connections are kept.
-    public struct Configuration: Sendable {
+    package struct Configuration: Sendable {
         /// Pings keep a load balancer from closing the connection of a long call, and detect a dead member under a stream.
-        public var keepalive = Keepalive()
+        package var keepalive = Keepalive()
         /// An endpoint that was not used for this long is removed.
-        public var idleLimit = Duration.seconds(600)
+        package var idleLimit = Duration.seconds(600)
 
-        public init() {}
+        package init() {}
     }
 
     /// HTTP/2 pings on a connection with a call in progress.
-    public struct Keepalive: Sendable, Hashable {
+    package struct Keepalive: Sendable, Hashable {
         /// Between pings. Servers close connections that ping more often than they allow: etcd allows one in 5 s.
-        public var time = Duration.seconds(10)
+        package var time = Duration.seconds(10)
         /// Without a response within this time, a watch or snapshot fails. Other calls wait for their deadline.
-        public var timeout = Duration.seconds(5)
+        package var timeout = Duration.seconds(5)
 
-        public init() {}
+        package init() {}
     }
 
     private struct State {
@@ -50,7 +50,7 @@ public final class GRPCConnector: EtcdConnector {
         var credentials: ClientCredentials?
     }
 
-    public convenience init(_ configuration: Configuration = Configuration()) {
+    package convenience init(_ configuration: Configuration = Configuration()) {
         self.init(configuration, dialer: Dialer(keepalive: configuration.keepalive))
     }
 
@@ -59,14 +59,14 @@ public final class GRPCConnector: EtcdConnector {
         self.dialer = dialer
     }
 
-    public func connect(
+    package func connect(
         to endpoints: [String], timeout: Duration, as credentials: ClientCredentials?
     ) -> any EtcdConnection {
         self.sweep()
         return GRPCConnection(to: endpoints, as: credentials, timeout: timeout, connector: self)
     }
 
-    public func close() async {
+    package func close() async {
         let (channels, streams) = self.state.withLock { state in
             defer {
                 state.channels = [:]

@@ -1,5 +1,5 @@
 /// What kind of program runs a member. Specs, members' places and agents all spell it as its raw value.
-public enum EngineType: String, Sendable, Hashable, Codable, CaseIterable {
+package enum EngineType: String, Sendable, Hashable, Codable, CaseIterable {
     /// `quorate member`.
     case native = "Native"
     /// etcd's own.

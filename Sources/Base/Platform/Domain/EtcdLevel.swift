@@ -1,15 +1,15 @@
 /// A minor release of etcd, such as 3.6. Its patch releases share an API and a disk format.
-public struct EtcdLevel: Sendable, Hashable, Comparable, CustomStringConvertible {
-    public var major: Int
-    public var minor: Int
+package struct EtcdLevel: Sendable, Hashable, Comparable, CustomStringConvertible {
+    package var major: Int
+    package var minor: Int
 
-    public init(_ major: Int, _ minor: Int) {
+    package init(_ major: Int, _ minor: Int) {
         self.major = major
         self.minor = minor
     }
 
     /// Reads `3.6`, `3.6.0` or `3.6.14-rc.1`; nil where it is no version.
-    public init?(_ version: String) {
+    package init?(_ version: String) {
         let parts = version.split(separator: ".", omittingEmptySubsequences: false)
         guard parts.count >= 2, let major = Int(parts[0]), let minor = Int(parts[1].prefix { $0 != "-" && $0 != "+" }),
             (0...999).contains(major), (0...999).contains(minor)
@@ -23,12 +23,12 @@ public struct EtcdLevel: Sendable, Hashable, Comparable, CustomStringConvertible
         self.init(numbers[0], numbers[1])
     }
 
-    public var next: EtcdLevel { EtcdLevel(self.major, self.minor + 1) }
-    public var previous: EtcdLevel { EtcdLevel(self.major, self.minor - 1) }
+    package var next: EtcdLevel { EtcdLevel(self.major, self.minor + 1) }
+    package var previous: EtcdLevel { EtcdLevel(self.major, self.minor - 1) }
 
-    public var description: String { "\(self.major).\(self.minor)" }
+    package var description: String { "\(self.major).\(self.minor)" }
 
-    public static func < (left: EtcdLevel, right: EtcdLevel) -> Bool {
+    package static func < (left: EtcdLevel, right: EtcdLevel) -> Bool {
         (left.major, left.minor) < (right.major, right.minor)
     }
 }

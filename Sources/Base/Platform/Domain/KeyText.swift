@@ -1,6 +1,6 @@
 /// Keys for people and for JSON: as they are where all bytes are printable ASCII, others as `\xNN`.
-public enum KeyText {
-    public static func printable(_ bytes: some Sequence<UInt8>) -> String {
+package enum KeyText {
+    package static func printable(_ bytes: some Sequence<UInt8>) -> String {
         var text = ""
         for byte in bytes {
             if byte >= 0x20 && byte < 0x7F && byte != UInt8(ascii: "\\") {
@@ -13,7 +13,7 @@ public enum KeyText {
     }
 
     /// The bytes of such a text.
-    public static func bytes(_ text: String) -> [UInt8] {
+    package static func bytes(_ text: String) -> [UInt8] {
         let utf8 = Array(text.utf8)
         var bytes: [UInt8] = []
         var index = 0

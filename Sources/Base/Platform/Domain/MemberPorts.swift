@@ -1,19 +1,19 @@
 /// The ports that a spec chooses for its members.
-public struct MemberPorts: Sendable, Hashable, Codable {
-    public var client: Int
-    public var peer: Int
+package struct MemberPorts: Sendable, Hashable, Codable {
+    package var client: Int
+    package var peer: Int
 
     /// How much higher the ports of each further member of a cluster on one host are.
-    public static let step = 100
+    package static let step = 100
 
     /// The defaults are etcd's.
-    public init(client: Int = 2379, peer: Int = 2380) {
+    package init(client: Int = 2379, peer: Int = 2380) {
         self.client = client
         self.peer = peer
     }
 
     /// The ports of a new member: the lowest pair that no member of its cluster has on the same host.
-    public func next(besides clientPorts: Set<Int>) -> MemberPorts {
+    package func next(besides clientPorts: Set<Int>) -> MemberPorts {
         var offset = 0
         while clientPorts.contains(self.client + offset) { offset += Self.step }
         return MemberPorts(client: self.client + offset, peer: self.peer + offset)

@@ -1,21 +1,21 @@
 /// A version of etcd, such as 3.5.21. A suffix after `-` or `+` is ignored.
-public struct ReleaseVersion: Sendable, Hashable, CustomStringConvertible {
+package struct ReleaseVersion: Sendable, Hashable, CustomStringConvertible {
     /// The major and minor number, which decide compatibility.
     package var level: EtcdLevel
     package var patch: Int
 
-    public init(_ major: Int, _ minor: Int, _ patch: Int) {
+    package init(_ major: Int, _ minor: Int, _ patch: Int) {
         self.level = EtcdLevel(major, minor)
         self.patch = patch
     }
 
     /// Parses `3.5.1` or `3.6.0-rc.1`.
-    public init?(_ text: String) {
+    package init?(_ text: String) {
         guard let numbers = Self.numbers(in: text), numbers.count == 3 else { return nil }
         self.init(numbers[0], numbers[1], numbers[2])
     }
 
-    public var description: String { "\(self.level).\(self.patch)" }
+    package var description: String { "\(self.level).\(self.patch)" }
 
     /// Whether a member that is killed under load may come back without entries that the others have. etcd 3.5.0 to 3.5.2 can
     /// record an entry as applied before its changes are stored.

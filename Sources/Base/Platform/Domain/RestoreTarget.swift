@@ -1,5 +1,5 @@
 /// Which moment a restore brings back.
-public enum RestoreTarget: Sendable, Hashable {
+package enum RestoreTarget: Sendable, Hashable {
     /// Everything in the sources, with entries that may not have been committed: a client may have got a response to them.
     /// While a cluster has its quorum, the only source is a snapshot.
     case latest
@@ -12,7 +12,7 @@ public enum RestoreTarget: Sendable, Hashable {
 }
 
 extension RestoreTarget: CustomStringConvertible {
-    public var description: String {
+    package var description: String {
         switch self {
         case .latest: "latest"
         case .revision(let revision): "revision \(revision)"

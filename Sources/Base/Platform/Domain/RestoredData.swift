@@ -1,12 +1,12 @@
 /// What a restore brought back. The place of the restored member keeps it, so that a controller can tell it after any crash.
-public struct RestoredData: Sendable, Hashable {
+package struct RestoredData: Sendable, Hashable {
     /// The revision that was restored, and the one that the new cluster continues from.
-    public var revision: Int64
-    public var startRevision: Int64
+    package var revision: Int64
+    package var startRevision: Int64
     /// Which source had which part, what was chosen, and what is lost: a sentence each.
-    public var sources: [String]
+    package var sources: [String]
 
-    public init(revision: Int64, startRevision: Int64, sources: [String]) {
+    package init(revision: Int64, startRevision: Int64, sources: [String]) {
         self.revision = revision
         self.startRevision = startRevision
         self.sources = sources
@@ -34,7 +34,7 @@ extension RestoredData: Codable {
             sources: (node["sources"]?.sequence ?? []).compactMap(\.string))
     }
 
-    public init(from decoder: any Decoder) throws {
+    package init(from decoder: any Decoder) throws {
         let container = try decoder.singleValueContainer()
         guard let data = RestoredData(text: try container.decode(String.self)) else {
             throw DecodingError.dataCorruptedError(in: container, debugDescription: "expected the report of a restore")
@@ -42,7 +42,7 @@ extension RestoredData: Codable {
         self = data
     }
 
-    public func encode(to encoder: any Encoder) throws {
+    package func encode(to encoder: any Encoder) throws {
         var container = encoder.singleValueContainer()
         try container.encode(self.text)
     }
@@ -50,7 +50,7 @@ extension RestoredData: Codable {
 
 extension KeyedDecodingContainer {
     /// A report that cannot be read counts as none: it must not hide the member that it belongs to.
-    public func decodeIfPresent(_ type: RestoredData.Type, forKey key: Key) throws -> RestoredData? {
+    package func decodeIfPresent(_ type: RestoredData.Type, forKey key: Key) throws -> RestoredData? {
         try self.decodeIfPresent(String.self, forKey: key).flatMap { RestoredData(text: $0) }
     }
 }

@@ -1,16 +1,16 @@
 /// Which snapshots to keep. A snapshot stays when any rule keeps it. The newest always stays, so that there is something to
 /// restore from. Hours, days, weeks, months and years are in UTC; weeks are those of ISO 8601.
-public struct Retention: Sendable, Hashable {
+package struct Retention: Sendable, Hashable {
     /// The newest this many.
-    public var keepLast: Int
+    package var keepLast: Int
     /// The newest of each of the last this many hours that have one.
-    public var hourly: Int
+    package var hourly: Int
     /// The newest of each of the last this many days that have one.
-    public var daily: Int
+    package var daily: Int
     /// The same of weeks, months and years.
-    public var weekly: Int
-    public var monthly: Int
-    public var yearly: Int
+    package var weekly: Int
+    package var monthly: Int
+    package var yearly: Int
     /// Those that are needed to restore every point of this last period.
     package var window: Duration?
     /// Whether snapshots from before the ``window`` are kept without the WAL after them.
@@ -21,7 +21,7 @@ public struct Retention: Sendable, Hashable {
     package var keepsRequestedWAL = false
 
     /// A negative count means zero.
-    public init(
+    package init(
         keepLast: Int = 10, hourly: Int = 0, daily: Int = 0, weekly: Int = 0, monthly: Int = 0, yearly: Int = 0
     ) {
         self.keepLast = keepLast

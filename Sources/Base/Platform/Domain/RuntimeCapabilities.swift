@@ -1,27 +1,27 @@
 /// How runtimes differ. Rules ask for these, not for the kind of runtime.
-public struct RuntimeCapabilities: Sendable, Hashable {
+package struct RuntimeCapabilities: Sendable, Hashable {
     /// Each new member gets a name that was never used, since a PVC or DNS record of a former member may remain.
-    public var needsFreshNames = false
+    package var needsFreshNames = false
     /// The platform restarts or moves a member together with its volume, and can stop it on an unreachable node.
-    public var reschedulesMembers = false
+    package var reschedulesMembers = false
     /// The platform chooses the node of each member, so several may share one.
-    public var choosesNodes = false
+    package var choosesNodes = false
     /// Provisioning returns before the member exists, and a new member's address takes some seconds to resolve.
-    public var provisionsAsynchronously = false
+    package var provisionsAsynchronously = false
     /// Data is on PVCs, which have a storage class.
-    public var usesVolumeClaims = false
+    package var usesVolumeClaims = false
     /// CAs are in Secrets and the state is in Kubernetes, so there is no `quorate run --recover`.
-    public var usesSecrets = false
+    package var usesSecrets = false
     /// Members are deleted with their cluster's object or namespace, whatever the controller does.
-    public var collectsGarbage = false
+    package var collectsGarbage = false
     /// Members can be started by something other than the controller, as after `release` or before an adoption in place.
-    public var allowsUnmanagedMembers = true
+    package var allowsUnmanagedMembers = true
     /// What messages call the thing that a member runs in.
-    public var hostNoun = "machine"
+    package var hostNoun = "machine"
 }
 
 extension RuntimeKind {
-    public var capabilities: RuntimeCapabilities {
+    package var capabilities: RuntimeCapabilities {
         switch self {
         case .processes, .hosts: RuntimeCapabilities()
         case .pods:

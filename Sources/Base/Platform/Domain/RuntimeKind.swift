@@ -1,5 +1,5 @@
 /// Where a cluster's members run. It is chosen when the cluster is made, and stays.
-public enum RuntimeKind: String, Sendable, Hashable, CaseIterable {
+package enum RuntimeKind: String, Sendable, Hashable, CaseIterable {
     /// As processes of the controller's own machine.
     case processes
     /// On machines with agents.

@@ -1,18 +1,18 @@
 /// Why a member's settings cannot be used: each line names the flag, variable or line of the file, and what it should be.
-public struct MemberConfigurationError: Error, Hashable, CustomStringConvertible {
-    public var problems: [String]
+package struct MemberConfigurationError: Error, Hashable, CustomStringConvertible {
+    package var problems: [String]
 
-    public var description: String { self.problems.joined(separator: "\n") }
+    package var description: String { self.problems.joined(separator: "\n") }
 }
 
 /// A member's settings and what is to be said of them.
-public struct MemberSettings: Sendable, Hashable {
-    public var configuration = MemberConfiguration()
+package struct MemberSettings: Sendable, Hashable {
+    package var configuration = MemberConfiguration()
     /// Settings that were given and make no difference.
-    public var remarks: [String] = []
+    package var remarks: [String] = []
 
     /// The environment variables that count: `ETCD_NAME` and the like.
-    public static var variables: [String] {
+    package static var variables: [String] {
         (MemberSetting.all + [.configurationFile]).filter { !$0.isOnlyInFile }.map(\.variable)
     }
 
@@ -23,7 +23,7 @@ public struct MemberSettings: Sendable, Hashable {
     ///   - environment: The process's variables. An empty one is as if it were not there.
     ///   - read: Gives the bytes of the configuration file, or why it cannot.
     /// - Throws: All that is wrong at once.
-    public init(
+    package init(
         arguments: [String], environment: [String: String], read: (String) throws(DiskError) -> [UInt8]
     ) throws(MemberConfigurationError) {
         var reading = MemberReading()

@@ -1,11 +1,11 @@
 /// The release of etcd whose API, log and disk a member keeps: `--etcd-version`.
-public enum MemberLevel: String, Sendable, Hashable, CaseIterable, Comparable {
+package enum MemberLevel: String, Sendable, Hashable, CaseIterable, Comparable {
     case v35 = "3.5"
     case v36 = "3.6"
     case v37 = "3.7"
 
     /// The version that the member reports: the etcd release whose behaviour it matches.
-    public var server: String {
+    package var server: String {
         switch self {
         case .v35: "3.5.33"
         case .v36: "3.6.14"
@@ -14,7 +14,7 @@ public enum MemberLevel: String, Sendable, Hashable, CaseIterable, Comparable {
     }
 
     /// The highest version that a cluster with such a member agrees on.
-    public var cluster: String { self.rawValue + ".0" }
+    package var cluster: String { self.rawValue + ".0" }
 
-    public static func < (one: Self, other: Self) -> Bool { one.cluster < other.cluster }
+    package static func < (one: Self, other: Self) -> Bool { one.cluster < other.cluster }
 }

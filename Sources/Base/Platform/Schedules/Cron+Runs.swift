@@ -4,7 +4,7 @@ extension Cron {
     /// As in Vixie's cron: a time that the clocks skip runs once, right after the gap, and a time that comes twice runs the
     /// first time. A schedule whose minute or hour begins with `*` follows real time instead: nothing of it is made up
     /// for, and it goes on through the repeated hour.
-    public func next(after time: Timestamp, in zone: ZoneRules) -> Timestamp? {
+    package func next(after time: Timestamp, in zone: ZoneRules) -> Timestamp? {
         let after = time.seconds
         let found =
             self.followsRealTime ? self.nextByRealTime(after, zone) : self.nextByWallClock(after, zone)
@@ -13,7 +13,7 @@ extension Cron {
     }
 
     /// The last run before `time`; nil when there is none within about fifty years.
-    public func previous(before time: Timestamp, in zone: ZoneRules) -> Timestamp? {
+    package func previous(before time: Timestamp, in zone: ZoneRules) -> Timestamp? {
         // A run at `time` itself does not count, but one in the same second before it does.
         let isWhole = Timestamp(seconds: time.seconds) == time
         let end = isWhole ? time.seconds : time.seconds + 1

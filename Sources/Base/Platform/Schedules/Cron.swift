@@ -1,20 +1,20 @@
 /// Why a text is no schedule.
-public struct CronError: Error, Hashable, CustomStringConvertible {
-    public var message: String
+package struct CronError: Error, Hashable, CustomStringConvertible {
+    package var message: String
 
-    public init(message: String) {
+    package init(message: String) {
         self.message = message
     }
 
-    public var description: String { self.message }
+    package var description: String { self.message }
 }
 
 /// A schedule of five fields: minute, hour, day of month, month, day of week. Each is `*`, a number, a range `a-b`, either
 /// with a step `/n`, or a list of these; months and days of the week have names. `@hourly` and its like stand for the usual
 /// ones. As in Vixie's cron, when neither of the day fields begins with `*`, a day that matches either of them matches.
-public struct Cron: Sendable, Hashable, CustomStringConvertible {
+package struct Cron: Sendable, Hashable, CustomStringConvertible {
     /// As it was written.
-    public let description: String
+    package let description: String
     /// Bit n stands for the value n.
     let minutes: UInt64
     let hours: UInt64
@@ -27,7 +27,7 @@ public struct Cron: Sendable, Hashable, CustomStringConvertible {
     /// any other follows the clock on the wall (see ``next(after:in:)``).
     let followsRealTime: Bool
 
-    public init(_ text: String) throws(CronError) {
+    package init(_ text: String) throws(CronError) {
         self.description = text
         let words = try Self.expand(text).split { $0 == " " || $0 == "\t" }.map(String.init)
         guard words.count == 5 else {

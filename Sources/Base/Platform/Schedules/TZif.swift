@@ -1,6 +1,6 @@
 extension ZoneRules {
     /// Reads a TZif file of any version. Leap seconds are not counted, as on all machines of POSIX.
-    public init(tzif bytes: [UInt8]) throws(ZoneError) {
+    package init(tzif bytes: [UInt8]) throws(ZoneError) {
         var reader = TZifReader(bytes: bytes)
         let header = try reader.header()
         guard header.version >= 2 else {

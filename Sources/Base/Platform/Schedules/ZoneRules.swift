@@ -1,17 +1,17 @@
 /// Why bytes are no time zone.
-public struct ZoneError: Error, Hashable, CustomStringConvertible {
-    public var message: String
+package struct ZoneError: Error, Hashable, CustomStringConvertible {
+    package var message: String
 
-    public init(message: String) {
+    package init(message: String) {
         self.message = message
     }
 
-    public var description: String { self.message }
+    package var description: String { self.message }
 }
 
 /// The clock of one time zone: how far it is from UTC, and since when. Read from a TZif file (RFC 8536), which the caller
 /// finds, usually below `/usr/share/zoneinfo`.
-public struct ZoneRules: Sendable, Hashable {
+package struct ZoneRules: Sendable, Hashable {
     /// Seconds to add to UTC, over `start..<end` in seconds since the epoch.
     struct Period: Sendable, Hashable {
         var offset: Int64
@@ -24,7 +24,7 @@ public struct ZoneRules: Sendable, Hashable {
         var offset: Int64
     }
 
-    public static let utc = ZoneRules(first: 0, changes: [], footer: nil)
+    package static let utc = ZoneRules(first: 0, changes: [], footer: nil)
 
     /// The offset before the first change.
     let first: Int64
@@ -40,12 +40,12 @@ public struct ZoneRules: Sendable, Hashable {
     }
 
     /// Seconds to add to UTC at a moment.
-    public func offset(at time: Timestamp) -> Int {
+    package func offset(at time: Timestamp) -> Int {
         Int(self.period(at: time.seconds).offset)
     }
 
     /// What the clock on the wall shows.
-    public func civilTime(at time: Timestamp) -> CivilTime {
+    package func civilTime(at time: Timestamp) -> CivilTime {
         CivilTime(secondsSinceEpoch: time.seconds + self.period(at: time.seconds).offset)
     }
 

@@ -1,6 +1,6 @@
 extension Node {
     /// Reads one JSON text (RFC 8259) and nothing else: what the store keeps and HTTP carries. Each key once.
-    public static func read(json bytes: [UInt8], limits: Limits = Limits()) throws(YAMLError) -> Node {
+    package static func read(json bytes: [UInt8], limits: Limits = Limits()) throws(YAMLError) -> Node {
         guard bytes.count <= limits.size else {
             throw YAMLError(
                 mark: Mark(line: 1, column: 1),

@@ -1,7 +1,7 @@
 extension Node {
     /// This node as JSON in UTF-8, keys in their order. Numbers are exact; what is not finite, which JSON cannot say, is null.
     /// - Parameter isPretty: Two spaces of indentation, one entry a line, and a line break at the end.
-    public func json(isPretty: Bool = false) -> [UInt8] {
+    package func json(isPretty: Bool = false) -> [UInt8] {
         var writer = JSONWriter(isPretty: isPretty)
         writer.write(self, indent: 0)
         if isPretty { writer.output.append(0x0A) }
@@ -10,7 +10,7 @@ extension Node {
 }
 
 /// A string as JSON writes it, with its quotes.
-public func quoted(_ text: String) -> String {
+package func quoted(_ text: String) -> String {
     var writer = JSONWriter(isPretty: false)
     writer.write(text)
     return String(decoding: writer.output, as: UTF8.self)

@@ -1,17 +1,17 @@
 /// A place in a text. Both numbers count from 1; columns count characters (Unicode scalars), not bytes.
-public struct Mark: Sendable, Hashable, Comparable {
-    public var line: Int
-    public var column: Int
+package struct Mark: Sendable, Hashable, Comparable {
+    package var line: Int
+    package var column: Int
 
-    public init(line: Int, column: Int) {
+    package init(line: Int, column: Int) {
         self.line = line
         self.column = column
     }
 
     /// Of nodes that came from no text.
-    public static let none = Mark(line: 0, column: 0)
+    package static let none = Mark(line: 0, column: 0)
 
-    public static func < (left: Mark, right: Mark) -> Bool {
+    package static func < (left: Mark, right: Mark) -> Bool {
         (left.line, left.column) < (right.line, right.column)
     }
 }
@@ -19,8 +19,8 @@ public struct Mark: Sendable, Hashable, Comparable {
 /// One node of a YAML or JSON document, with the place where it begins.
 ///
 /// Two nodes are equal when their values are; places and spellings do not count.
-public struct Node: Sendable, Hashable {
-    public enum Value: Sendable, Hashable {
+package struct Node: Sendable, Hashable {
+    package enum Value: Sendable, Hashable {
         case null
         case bool(Bool)
         /// Wide enough for both signed and unsigned 64-bit numbers.
@@ -31,108 +31,108 @@ public struct Node: Sendable, Hashable {
         case mapping(Mapping)
     }
 
-    public var value: Value
-    public var mark: Mark
+    package var value: Value
+    package var mark: Mark
     /// How an unquoted scalar was written, as in `0x10` or `3.50`; nil for all other nodes.
-    public var source: String?
+    package var source: String?
 
-    public init(_ value: Value, mark: Mark = .none, source: String? = nil) {
+    package init(_ value: Value, mark: Mark = .none, source: String? = nil) {
         self.value = value
         self.mark = mark
         self.source = source
     }
 
-    public static func == (left: Node, right: Node) -> Bool {
+    package static func == (left: Node, right: Node) -> Bool {
         left.value == right.value
     }
 
-    public func hash(into hasher: inout Hasher) {
+    package func hash(into hasher: inout Hasher) {
         hasher.combine(self.value)
     }
 }
 
 extension Node {
-    public static let null = Node(.null)
+    package static let null = Node(.null)
 
-    public static func bool(_ value: Bool) -> Node { Node(.bool(value)) }
-    public static func int(_ value: some BinaryInteger) -> Node {
+    package static func bool(_ value: Bool) -> Node { Node(.bool(value)) }
+    package static func int(_ value: some BinaryInteger) -> Node {
         Node(.int(Int128(clamping: value)))
     }
-    public static func float(_ value: Double) -> Node { Node(.float(value)) }
-    public static func string(_ value: String) -> Node { Node(.string(value)) }
-    public static func sequence(_ value: [Node]) -> Node { Node(.sequence(value)) }
-    public static func mapping(_ value: Mapping) -> Node { Node(.mapping(value)) }
+    package static func float(_ value: Double) -> Node { Node(.float(value)) }
+    package static func string(_ value: String) -> Node { Node(.string(value)) }
+    package static func sequence(_ value: [Node]) -> Node { Node(.sequence(value)) }
+    package static func mapping(_ value: Mapping) -> Node { Node(.mapping(value)) }
 
-    public var bool: Bool? {
+    package var bool: Bool? {
         if case .bool(let value) = self.value { value } else { nil }
     }
 
     /// Not inlined: the optimizer of Swift 6.3 fails on functions that have this in them.
-    @inline(never) public var int: Int128? {
+    @inline(never) package var int: Int128? {
         if case .int(let value) = self.value { value } else { nil }
     }
 
-    public var string: String? {
+    package var string: String? {
         if case .string(let value) = self.value { value } else { nil }
     }
 
-    public var sequence: [Node]? {
+    package var sequence: [Node]? {
         if case .sequence(let value) = self.value { value } else { nil }
     }
 
-    public var mapping: Mapping? {
+    package var mapping: Mapping? {
         if case .mapping(let value) = self.value { value } else { nil }
     }
 
-    public var isNull: Bool { self.value == .null }
+    package var isNull: Bool { self.value == .null }
 
     /// The value under a key; nil where this is no mapping, or has no such key.
-    public subscript(key: String) -> Node? {
+    package subscript(key: String) -> Node? {
         self.mapping?[key]
     }
 
     /// The element at an index; nil where this is no sequence, or a shorter one.
-    public subscript(index: Int) -> Node? {
+    package subscript(index: Int) -> Node? {
         guard let sequence = self.sequence, sequence.indices.contains(index) else { return nil }
         return sequence[index]
     }
 }
 
 /// Keys and values in the order given, each key once.
-public struct Mapping: Sendable, Hashable {
-    public struct Entry: Sendable, Hashable {
-        public var key: String
+package struct Mapping: Sendable, Hashable {
+    package struct Entry: Sendable, Hashable {
+        package var key: String
         /// Where the key stands.
-        public var keyMark: Mark
-        public var value: Node
+        package var keyMark: Mark
+        package var value: Node
 
-        public static func == (left: Entry, right: Entry) -> Bool {
+        package static func == (left: Entry, right: Entry) -> Bool {
             left.key == right.key && left.value == right.value
         }
 
-        public func hash(into hasher: inout Hasher) {
+        package func hash(into hasher: inout Hasher) {
             hasher.combine(self.key)
             hasher.combine(self.value)
         }
     }
 
-    public private(set) var entries: [Entry] = []
+    package private(set) var entries: [Entry] = []
     /// The position of each key. Small mappings have none, since a scan is faster.
     private var positions: [String: Int]?
 
     private static let maxUnindexed = 32
 
-    public init() {}
+    package init() {}
 
-    public var isEmpty: Bool { self.entries.isEmpty }
-    public var keys: [String] { self.entries.map(\.key) }
+    package var isEmpty: Bool { self.entries.isEmpty }
+    package var keys: [String] { self.entries.map(\.key) }
 
-    public static func == (left: Mapping, right: Mapping) -> Bool { left.entries == right.entries }
+    package static func == (left: Mapping, right: Mapping) -> Bool { left.entries == right.entries }
 
-    public func hash(into hasher: inout Hasher) { hasher.combine(self.entries) }
+    package func hash(into hasher: inout Hasher) { hasher.combine(self.entries) }
 
     /// Setting keeps the position of an existing key, and adds a new one at the end. Nil removes the key, in linear time.
-    public subscript(key: String) -> Node? {
+    package subscript(key: String) -> Node? {
         get { self.position(of: key).map { self.entries[$0].value } }
         set {
             switch (self.position(of: key), newValue) {
@@ -148,7 +148,7 @@ public struct Mapping: Sendable, Hashable {
     }
 
     /// Where a key is in the text.
-    public func keyMark(_ key: String) -> Mark? {
+    package func keyMark(_ key: String) -> Mark? {
         self.position(of: key).map { self.entries[$0].keyMark }
     }
 
@@ -171,17 +171,17 @@ extension Node: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral,
     ExpressibleByBooleanLiteral,
     ExpressibleByArrayLiteral
 {
-    public init(stringLiteral value: String) { self.init(.string(value)) }
-    public init(integerLiteral value: Int64) { self.init(.int(Int128(value))) }
-    public init(booleanLiteral value: Bool) { self.init(.bool(value)) }
-    public init(arrayLiteral elements: Node...) { self.init(.sequence(elements)) }
+    package init(stringLiteral value: String) { self.init(.string(value)) }
+    package init(integerLiteral value: Int64) { self.init(.int(Int128(value))) }
+    package init(booleanLiteral value: Bool) { self.init(.bool(value)) }
+    package init(arrayLiteral elements: Node...) { self.init(.sequence(elements)) }
 }
 
 extension Mapping: ExpressibleByDictionaryLiteral {
     /// Of two elements with one key the later counts.
-    public init(_ elements: some Sequence<(String, Node)>) {
+    package init(_ elements: some Sequence<(String, Node)>) {
         for (key, value) in elements { self[key] = value }
     }
 
-    public init(dictionaryLiteral elements: (String, Node)...) { self.init(elements) }
+    package init(dictionaryLiteral elements: (String, Node)...) { self.init(elements) }
 }

@@ -1,5 +1,5 @@
 /// What to do when a mapping has a key twice.
-public enum DuplicateKeys: Sendable {
+package enum DuplicateKeys: Sendable {
     case refuse
     /// As Go's YAML readers do in kubeconfig files and etcd's configuration file.
     case keepLast
@@ -10,11 +10,11 @@ extension Node {
     ///
     /// Scalars follow YAML 1.2's core schema. Aliases and merge keys (`<<`) are expanded, and count against the limits as if
     /// they were written out. Reports every error up to the first syntax error, after which nothing can be read.
-    public static func read(yaml bytes: [UInt8], limits: Limits = Limits()) -> [ParsedDocument] {
+    package static func read(yaml bytes: [UInt8], limits: Limits = Limits()) -> [ParsedDocument] {
         self.read(yaml: bytes, limits: limits, duplicateKeys: .refuse)
     }
 
-    public static func read(yaml bytes: [UInt8], limits: Limits = Limits(), duplicateKeys: DuplicateKeys) -> [ParsedDocument] {
+    package static func read(yaml bytes: [UInt8], limits: Limits = Limits(), duplicateKeys: DuplicateKeys) -> [ParsedDocument] {
         guard bytes.count <= limits.size else {
             let message = "\(bytes.count) bytes; at most \(limits.size) are read"
             return [ParsedDocument(root: nil, errors: [YAMLError(mark: Mark(line: 1, column: 1), message: message)])]
@@ -38,7 +38,7 @@ extension Node {
     }
 
     /// The value as a boolean of YAML 1.1, which Go's readers follow: `yes`, `no`, `on` and `off` count if they are not quoted.
-    public var yaml11Bool: Bool? {
+    package var yaml11Bool: Bool? {
         switch self.source {
         case "y", "Y", "yes", "Yes", "YES", "on", "On", "ON": true
         case "n", "N", "no", "No", "NO", "off", "Off", "OFF": false
@@ -47,7 +47,7 @@ extension Node {
     }
 
     /// The value as an integer, also if it is written as a float. Helm renders 8589934592 as `8.589934592e+09`.
-    public var wholeNumber: Int128? {
+    package var wholeNumber: Int128? {
         // Larger floats may have been rounded.
         guard case .float(let value) = self.value else { return self.int }
         return value.magnitude <= 0x1p53 ? Int128(exactly: value) : nil

@@ -1,7 +1,7 @@
 extension Node {
     /// This node as YAML in block style, keys in their order. Strings are quoted where a reader of YAML 1.1 or 1.2 could take
     /// them for anything else. Ends with a line break.
-    public func yaml() -> String {
+    package func yaml() -> String {
         var output = ""
         self.writeBlock(to: &output, indent: 0)
         return output

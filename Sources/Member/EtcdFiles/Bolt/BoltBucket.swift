@@ -1,7 +1,7 @@
 /// A named set of keys, and of buckets within it.
 ///
 /// Format: bbolt, `internal/common/bucket.go`. A small bucket has its one leaf within the value that describes it.
-public struct BoltBucket {
+package struct BoltBucket {
     enum Content {
         /// `referredFrom` is where in the file the page's id stands.
         case page(UInt64, referredFrom: Int64)
@@ -14,7 +14,7 @@ public struct BoltBucket {
     let file: BoltFile
     let content: Content
     /// A number that the writer counts up; etcd does not use it.
-    public let sequence: UInt64
+    package let sequence: UInt64
 
     init(file: BoltFile, content: Content, sequence: UInt64) {
         self.file = file
@@ -58,29 +58,29 @@ public struct BoltBucket {
     }
 
     /// A cursor before the first entry.
-    public func cursor() -> BoltCursor {
+    package func cursor() -> BoltCursor {
         BoltCursor(self)
     }
 
     /// The bucket of this name within this one.
-    public func bucket(_ name: [UInt8]) throws(BoltError) -> BoltBucket? {
+    package func bucket(_ name: [UInt8]) throws(BoltError) -> BoltBucket? {
         var cursor = self.cursor()
         guard let entry = try cursor.seek(name), entry.key.elementsEqual(name) else { return nil }
         return try BoltBucket(entry, in: self.file)
     }
 
-    public func bucket(_ name: String) throws(BoltError) -> BoltBucket? {
+    package func bucket(_ name: String) throws(BoltError) -> BoltBucket? {
         try self.bucket(Array(name.utf8))
     }
 
     /// The entry of a key; nil where there is none, or where it is a bucket's name.
-    public func entry(_ key: [UInt8]) throws(BoltError) -> BoltEntry? {
+    package func entry(_ key: [UInt8]) throws(BoltError) -> BoltEntry? {
         var cursor = self.cursor()
         guard let entry = try cursor.seek(key), entry.key.elementsEqual(key), !entry.isBucket else { return nil }
         return entry
     }
 
-    public func entry(_ key: String) throws(BoltError) -> BoltEntry? {
+    package func entry(_ key: String) throws(BoltError) -> BoltEntry? {
         try self.entry(Array(key.utf8))
     }
 }

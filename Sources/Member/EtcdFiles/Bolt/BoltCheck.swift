@@ -1,14 +1,14 @@
 /// What a check went over.
-public struct BoltReport: Sendable, Hashable {
+package struct BoltReport: Sendable, Hashable {
     /// Pages in use, the two meta pages and overflow included.
-    public var pages: Int64
+    package var pages: Int64
     /// Pages that hold nothing.
-    public var freePages: Int64
-    public var buckets: Int64
+    package var freePages: Int64
+    package var buckets: Int64
     /// Keys of all buckets.
-    public var entries: Int64
+    package var entries: Int64
 
-    public init(pages: Int64, freePages: Int64, buckets: Int64, entries: Int64) {
+    package init(pages: Int64, freePages: Int64, buckets: Int64, entries: Int64) {
         self.pages = pages
         self.freePages = freePages
         self.buckets = buckets
@@ -28,7 +28,7 @@ extension BoltFile {
     ///   - visit: Called with every key in order: the names of the buckets it is in, outermost first, and its entry.
     ///   - progress: Called now and then with the pages gone over and all there are. Free ones are never gone over.
     @discardableResult
-    public func check(
+    package func check(
         visit: (_ buckets: [ArraySlice<UInt8>], _ entry: BoltEntry) throws(BoltError) -> Void = { _, _ in },
         progress: ((_ done: Int64, _ total: Int64) -> Void)? = nil
     ) throws(BoltError) -> BoltReport {

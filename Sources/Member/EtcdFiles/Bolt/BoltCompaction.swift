@@ -1,4 +1,4 @@
-public import Platform
+package import Platform
 
 extension BoltReadTransaction {
     /// Copies what this shows into a new file with hardly a free page in it: etcd's defragmentation. Leaves are filled to nine
@@ -7,7 +7,7 @@ extension BoltReadTransaction {
     /// - Parameters:
     ///   - disk: Where the new file is made.
     ///   - transactionKeys: How many keys are held in memory at a time.
-    public func compact(into path: String, disk: any Disk, transactionKeys: Int = 10_000) throws(BoltError) {
+    package func compact(into path: String, disk: any Disk, transactionKeys: Int = 10_000) throws(BoltError) {
         let copy = try self.copy(beside: path, disk: disk, transactionKeys: transactionKeys)
         try copy.complete()
         try copy.database.close()
@@ -18,7 +18,7 @@ extension BoltReadTransaction {
     }
 
     /// Makes such a copy, which is durable and has a name beside `path`. One that an earlier process left there is removed.
-    public func copy(beside path: String, disk: any Disk, transactionKeys: Int = 10_000) throws(BoltError) -> BoltCopy {
+    package func copy(beside path: String, disk: any Disk, transactionKeys: Int = 10_000) throws(BoltError) -> BoltCopy {
         let temporary = path + BoltCopy.suffix
         try onDisk(temporary) { () throws(DiskError) in
             if try disk.stat(temporary) != nil { try disk.remove(temporary) }
@@ -39,27 +39,27 @@ extension BoltReadTransaction {
 
 /// A copy of a database with hardly a free page in it, made while the database goes on, to take its place: see
 /// ``BoltDatabase/replace(with:)``. It is handed from thread to thread, and used by one at a time.
-public final class BoltCopy: @unchecked Sendable {
+package final class BoltCopy: @unchecked Sendable {
     /// What its name ends with.
-    public static let suffix = ".compacting"
+    package static let suffix = ".compacting"
 
     fileprivate let database: BoltDatabase
 
     fileprivate init(_ database: BoltDatabase) { self.database = database }
 
     /// A key of a bucket at the top.
-    public struct Key: Sendable, Hashable {
-        public var bucket: [UInt8]
-        public var key: [UInt8]
+    package struct Key: Sendable, Hashable {
+        package var bucket: [UInt8]
+        package var key: [UInt8]
 
-        public init(bucket: [UInt8], key: [UInt8]) {
+        package init(bucket: [UInt8], key: [UInt8]) {
             self.bucket = bucket
             self.key = key
         }
     }
 
     /// Gives keys the values that they have in a later snapshot of the database, durably.
-    public func update(_ keys: [Key], from snapshot: BoltReadTransaction) throws(BoltError) {
+    package func update(_ keys: [Key], from snapshot: BoltReadTransaction) throws(BoltError) {
         let compaction = Compaction(self.database, from: snapshot, transactionKeys: 10_000)
         try compaction.run { () throws(BoltError) in try compaction.update(keys) }
     }
@@ -71,14 +71,14 @@ public final class BoltCopy: @unchecked Sendable {
     }
 
     /// Removes its file. One that cannot be removed is in nobody's way but for the room that it needs.
-    public func discard() {
+    package func discard() {
         try? self.database.close()
         try? self.database.disk.remove(self.database.path)
     }
 }
 
 /// Makes a copy of a database, or brings one up to date, on whatever thread runs it while the database goes on.
-public struct BoltCopyStep: Sendable {
+package struct BoltCopyStep: Sendable {
     fileprivate let snapshot: BoltReadTransaction
     fileprivate let path: String
     fileprivate let disk: any Disk
@@ -86,10 +86,10 @@ public struct BoltCopyStep: Sendable {
     fileprivate let changed: [BoltCopy.Key]
 
     /// Whether the copy is yet to be made.
-    public var isFirst: Bool { self.copy == nil }
+    package var isFirst: Bool { self.copy == nil }
 
     /// Runs once. Where it throws, no copy is left.
-    public func run() throws(BoltError) -> BoltCopy {
+    package func run() throws(BoltError) -> BoltCopy {
         defer { self.snapshot.close() }
         guard let copy else { return try self.snapshot.copy(beside: self.path, disk: self.disk) }
         do {
@@ -108,13 +108,13 @@ extension BoltDatabase {
     /// - Parameters:
     ///   - copy: Nil where there is none yet.
     ///   - changed: The keys that were changed since it was given anything.
-    public func copyStep(_ copy: BoltCopy?, changed: [BoltCopy.Key]) throws(BoltError) -> BoltCopyStep {
+    package func copyStep(_ copy: BoltCopy?, changed: [BoltCopy.Key]) throws(BoltError) -> BoltCopyStep {
         BoltCopyStep(snapshot: try self.snapshot(), path: self.path, disk: self.disk, copy: copy, changed: changed)
     }
 
     /// Copies what is committed into a new file with hardly a free page in it; see
     /// ``BoltReadTransaction/compact(into:disk:transactionKeys:)``.
-    public func compact(into path: String, transactionKeys: Int = 10_000) throws(BoltError) {
+    package func compact(into path: String, transactionKeys: Int = 10_000) throws(BoltError) {
         let snapshot = try self.snapshot()
         defer { snapshot.close() }
         try snapshot.compact(into: path, disk: self.disk, transactionKeys: transactionKeys)
@@ -122,7 +122,7 @@ extension BoltDatabase {
 
     /// Puts a copy that holds all that is committed in the place of the file, and goes on with it. Snapshots there are show
     /// what they showed. A crash leaves the one or the other.
-    public func replace(with copy: BoltCopy) throws(BoltError) {
+    package func replace(with copy: BoltCopy) throws(BoltError) {
         precondition(!self.hasWriter, "a database is replaced between transactions")
         precondition(!self.isSyncing, "a database is replaced between syncs")
         try copy.complete()
@@ -131,7 +131,7 @@ extension BoltDatabase {
     }
 
     /// Rewrites the file without its free pages. Nothing else is done meanwhile.
-    public func defragment(transactionKeys: Int = 10_000) throws(BoltError) {
+    package func defragment(transactionKeys: Int = 10_000) throws(BoltError) {
         try self.checkUsable()
         let snapshot = try self.snapshot()
         defer { snapshot.close() }

@@ -1,7 +1,7 @@
 /// Goes over a bucket's entries in the order of their keys. It checks what it passes: each page's keys against the branch
 /// above it, that no leaf was emptied, and that no more pages come than the file has, so that pages that refer to one another
 /// in a circle end it.
-public struct BoltCursor {
+package struct BoltCursor {
     /// No tree of fewer than 2^38 pages is deeper.
     private static let maximumDepth = 64
 
@@ -26,7 +26,7 @@ public struct BoltCursor {
     }
 
     /// The next entry, or nil at the end.
-    public mutating func next() throws(BoltError) -> BoltEntry? {
+    package mutating func next() throws(BoltError) -> BoltEntry? {
         if !self.started { try self.enterRoot() }
         while let frame = self.frames.last {
             guard frame.index < frame.page.count else {
@@ -43,7 +43,7 @@ public struct BoltCursor {
     }
 
     /// Moves to the first entry whose key is not before `key` and returns it; ``next()`` goes on from there.
-    public mutating func seek(_ key: [UInt8]) throws(BoltError) -> BoltEntry? {
+    package mutating func seek(_ key: [UInt8]) throws(BoltError) -> BoltEntry? {
         self.frames = []
         self.visits = 0
         try self.enterRoot()
@@ -58,7 +58,7 @@ public struct BoltCursor {
     }
 
     /// The bucket that an entry of this cursor describes.
-    public func bucket(_ entry: BoltEntry) throws(BoltError) -> BoltBucket {
+    package func bucket(_ entry: BoltEntry) throws(BoltError) -> BoltBucket {
         try BoltBucket(entry, in: self.bucket.file)
     }
 

@@ -1,4 +1,4 @@
-public import Platform
+package import Platform
 
 /// A file that was found sound, locked, with its free pages known.
 struct OpenedFile {
@@ -15,7 +15,7 @@ extension BoltDatabase {
     ///
     /// - Throws: Where another process has it; where both meta pages are damaged; where the free pages are not written down
     ///   and the walk that finds them meets a damaged page; and the disk's own errors.
-    public static func open(
+    package static func open(
         _ path: String, disk: any Disk, options: Options = Options()
     ) throws(BoltError) -> BoltDatabase {
         precondition(BoltMeta.pageSizes.contains(options.pageSize), "a page size is a power of two from 1 KiB to 16 MiB")

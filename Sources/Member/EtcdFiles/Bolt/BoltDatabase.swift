@@ -11,22 +11,22 @@ internal import Platform
 /// Owned by one thread. A file may not be opened twice, nor be cut short by others while it is open.
 ///
 /// Format: bbolt, `db.go`, `tx.go`, `internal/freelist`.
-public final class BoltDatabase {
+package final class BoltDatabase {
     /// How a file is made and written.
-    public struct Options: Sendable, Hashable {
+    package struct Options: Sendable, Hashable {
         /// Bytes in a page of a file that is made; one that is there keeps its own.
-        public var pageSize = 4096
+        package var pageSize = 4096
         /// Whether the free pages are written down at each commit. Where not, as etcd on Linux has it, they are found by a walk
         /// over the file when it is opened.
-        public var syncFreelist = false
+        package var syncFreelist = false
         /// The share of a page that is filled where one is split, from 0.1 to 1, unless a bucket has its own.
-        public var fillPercent = 0.5
+        package var fillPercent = 0.5
         /// Whether each commit is made durable. Only for a file that nobody knows of until it is complete.
         package var syncsCommits = true
         /// Whether a commit only writes its pages. It is then visible at once, and durable after the next ``BoltSync``.
-        public var defersSyncs = false
+        package var defersSyncs = false
 
-        public init(pageSize: Int = 4096, syncFreelist: Bool = false, fillPercent: Double = 0.5) {
+        package init(pageSize: Int = 4096, syncFreelist: Bool = false, fillPercent: Double = 0.5) {
             self.pageSize = pageSize
             self.syncFreelist = syncFreelist
             self.fillPercent = fillPercent
@@ -34,12 +34,12 @@ public final class BoltDatabase {
     }
 
     /// Bytes in the longest key.
-    public static let maximumKeyBytes = 32768
+    package static let maximumKeyBytes = 32768
     /// Bytes in the longest value. The format has room for 2 GiB, but a page holds at least two entries, and what is written
     /// here must stay below ``BoltFile/maximumPageBytes``.
-    public static let maximumValueBytes = 60 << 20
+    package static let maximumValueBytes = 60 << 20
 
-    public let path: String
+    package let path: String
     let options: Options
     let disk: any Disk
     private var file: any DiskFile
@@ -72,16 +72,16 @@ public final class BoltDatabase {
     }
 
     /// Bytes of all pages ever allocated: etcd's `dbSize`. The file may be longer, by what it grows ahead of use.
-    public var sizeBytes: Int64 { Int64(self.meta.highWaterMark) * Int64(self.meta.pageSize) }
+    package var sizeBytes: Int64 { Int64(self.meta.highWaterMark) * Int64(self.meta.pageSize) }
 
     /// The same without free pages: etcd's `dbSizeInUse`.
-    public var inUseBytes: Int64 { self.sizeBytes - Int64(self.pages.free.count) * Int64(self.meta.pageSize) }
+    package var inUseBytes: Int64 { self.sizeBytes - Int64(self.pages.free.count) * Int64(self.meta.pageSize) }
 
     /// See ``DiskMapping/yieldMemory()``.
     package func yieldMemory() { self.mapping.yieldMemory() }
 
     /// The number of the last committed transaction.
-    public var transactionID: UInt64 { self.meta.transactionID }
+    package var transactionID: UInt64 { self.meta.transactionID }
 
     /// The number of the next commit. It decides which of the two meta pages is written, and that must never be the one of the
     /// last sync. So numbers are skipped: after a sync of 4 come 5, 7 and 9, and after a sync of 9 comes 10.
@@ -93,7 +93,7 @@ public final class BoltDatabase {
     // MARK: Transactions
 
     /// Begins to write. One at a time.
-    public func begin() throws(BoltError) -> BoltWriteTransaction {
+    package func begin() throws(BoltError) -> BoltWriteTransaction {
         try self.checkUsable()
         precondition(!self.hasWriter, "one transaction writes at a time")
         guard self.meta.transactionID < .max - (self.needsSync ? 1 : 0) else {
@@ -107,7 +107,7 @@ public final class BoltDatabase {
 
     /// What is committed now, to be read at any time and on any thread until it is closed. Pages it shows are not reused
     /// meanwhile.
-    public func snapshot() throws(BoltError) -> BoltReadTransaction {
+    package func snapshot() throws(BoltError) -> BoltReadTransaction {
         try self.checkUsable()
         return BoltReadTransaction(try self.source(), self.meta, self.readers)
     }
@@ -116,7 +116,7 @@ public final class BoltDatabase {
     /// and may overwrite what they show: from now on they throw.
     ///
     /// - Parameter isReplaced: Another file has taken its name. Nobody will write to this one: its snapshots can be read on.
-    public func close(isReplaced: Bool = false) throws(BoltError) {
+    package func close(isReplaced: Bool = false) throws(BoltError) {
         precondition(!self.hasWriter, "a database is closed between transactions")
         precondition(!self.isSyncing, "a database is closed between syncs")
         guard !self.isClosed else { return }
@@ -186,12 +186,12 @@ public final class BoltDatabase {
     }
 
     /// Whether there is a commit that no sync has begun for; see ``Options/defersSyncs``.
-    public var needsSync: Bool { self.meta.transactionID != self.syncingID ?? self.durableID }
-    public var isSyncing: Bool { self.syncingID != nil }
+    package var needsSync: Bool { self.meta.transactionID != self.syncingID ?? self.durableID }
+    package var isSyncing: Bool { self.syncingID != nil }
 
     /// Begins to make all commits durable, one sync at a time. Commits can continue while another thread runs it.
     /// - Returns: Nil if they are durable already.
-    public func beginSync() -> BoltSync? {
+    package func beginSync() -> BoltSync? {
         precondition(!self.isSyncing, "one sync runs at a time")
         guard self.needsSync else { return nil }
         self.syncingID = self.meta.transactionID
@@ -199,7 +199,7 @@ public final class BoltDatabase {
     }
 
     /// Records that the sync succeeded. After a failed one the database must not be used again.
-    public func endSync() {
+    package func endSync() {
         guard let id = self.syncingID else { return }
         (self.durableID, self.syncingID) = (id, nil)
         self.releasePages()

@@ -1,4 +1,4 @@
-public import Platform
+package import Platform
 
 /// A bbolt-format file, read and never written: etcd's `member/snap/db`, and the image that a snapshot file begins with.
 ///
@@ -8,19 +8,19 @@ public import Platform
 /// and a bit per page while checking, however large the file is.
 ///
 /// Not for use from two threads at once. Every call may block on the disk.
-public final class BoltFile {
+package final class BoltFile {
     /// No page with its overflow may be larger, in bytes. etcd's own request limit keeps them under some tens of MiB.
-    public static let maximumPageBytes = 256 << 20
+    package static let maximumPageBytes = 256 << 20
 
-    public let path: String
+    package let path: String
     /// The newer of the two meta pages that is valid.
-    public let meta: BoltMeta
+    package let meta: BoltMeta
     /// Bytes of the image; of the file, unless a limit was given.
-    public let size: Int64
+    package let size: Int64
 
     /// What is wrong with one meta page, where the other stands in for it. It may be of the transaction before, whose pages
     /// later ones were free to write over.
-    public let metaProblem: BoltError?
+    package let metaProblem: BoltError?
 
     private let file: any DiskFile
     private var cache: PageCache
@@ -29,7 +29,7 @@ public final class BoltFile {
     ///   - file: Kept open by the caller for as long as this lives.
     ///   - size: Bytes of `file` that belong to the image; all when nil. A snapshot file has 32 bytes more.
     ///   - cacheBytes: How much of what was read is kept.
-    public init(_ file: any DiskFile, size: Int64? = nil, cacheBytes: Int = 4 << 20) throws(BoltError) {
+    package init(_ file: any DiskFile, size: Int64? = nil, cacheBytes: Int = 4 << 20) throws(BoltError) {
         self.file = file
         self.path = file.path
         self.cache = PageCache(limit: cacheBytes)
@@ -47,7 +47,7 @@ public final class BoltFile {
     }
 
     /// The bucket that holds all others.
-    public var root: BoltBucket {
+    package var root: BoltBucket {
         BoltBucket(file: self, content: .page(self.meta.root, referredFrom: 0), sequence: self.meta.sequence)
     }
 

@@ -4,17 +4,17 @@ internal import Platform
 /// names, so that the other still stands when that write is torn.
 ///
 /// Format: bbolt, `internal/common/meta.go`.
-public struct BoltMeta: Sendable, Hashable {
+package struct BoltMeta: Sendable, Hashable {
     /// Bytes in a page.
-    public var pageSize: Int
+    package var pageSize: Int
     /// The page of the root bucket.
-    public var root: UInt64
-    public var sequence: UInt64
+    package var root: UInt64
+    package var sequence: UInt64
     /// The page of the freelist, or nil where none is kept.
-    public var freelist: UInt64?
+    package var freelist: UInt64?
     /// Pages allocated: one more than the highest page id.
-    public var highWaterMark: UInt64
-    public var transactionID: UInt64
+    package var highWaterMark: UInt64
+    package var transactionID: UInt64
 
     /// Bytes in the page header and the meta after it.
     static let size = PageHeader.size + 64

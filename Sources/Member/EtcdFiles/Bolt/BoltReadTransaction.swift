@@ -4,7 +4,7 @@ internal import Synchronization
 
 /// What a database held when one transaction had been committed. It stays so until it is closed, or goes away; it may be read
 /// from any thread meanwhile, whatever is written.
-public final class BoltReadTransaction: Sendable {
+package final class BoltReadTransaction: Sendable {
     let source: PageSource
     let meta: BoltMeta
     private let readers: ReaderTable
@@ -22,7 +22,7 @@ public final class BoltReadTransaction: Sendable {
     }
 
     /// Lets the pages it sees be used again. Closing twice does nothing; reading afterwards stops the program.
-    public func close() {
+    package func close() {
         if !self.isClosed.exchange(true, ordering: .relaxed) { self.readers.end(self.meta.transactionID) }
     }
 
@@ -32,33 +32,33 @@ public final class BoltReadTransaction: Sendable {
     }
 
     /// The number of the transaction.
-    public var transactionID: UInt64 { self.meta.transactionID }
+    package var transactionID: UInt64 { self.meta.transactionID }
 
     // MARK: Buckets
 
     /// The bucket that holds all others.
-    public var root: BoltReadBucket {
+    package var root: BoltReadBucket {
         BoltReadBucket(
             self, BucketContent(root: .page(self.meta.root, referredFrom: 0), sequence: self.meta.sequence))
     }
 
     /// A bucket at the top; nil where there is none of that name.
-    public func bucket(_ name: [UInt8]) throws(BoltError) -> BoltReadBucket? {
+    package func bucket(_ name: [UInt8]) throws(BoltError) -> BoltReadBucket? {
         try self.root.bucket(name)
     }
 
     /// The names of the buckets at the top, in order.
-    public func bucketNames() throws(BoltError) -> [[UInt8]] {
+    package func bucketNames() throws(BoltError) -> [[UInt8]] {
         try self.root.bucketNames()
     }
 
     /// A copy of a key's value; nil where there is no such key or bucket.
-    public func value(_ key: [UInt8], in bucket: [UInt8]) throws(BoltError) -> [UInt8]? {
+    package func value(_ key: [UInt8], in bucket: [UInt8]) throws(BoltError) -> [UInt8]? {
         try self.root.bucket(bucket)?.value(key)
     }
 
     /// As ``BoltReadBucket/forEach(from:to:_:)``; nothing where there is no such bucket.
-    public func forEach(
+    package func forEach(
         in bucket: [UInt8], from start: [UInt8] = [], to end: [UInt8]? = nil,
         _ body: (_ key: RawSpan, _ value: RawSpan) throws(BoltError) -> Bool
     ) throws(BoltError) {
@@ -68,7 +68,7 @@ public final class BoltReadTransaction: Sendable {
     /// Lends a value's bytes. Those are what the snapshot shows only if ``checkUndisturbed()`` does not throw later.
     ///
     /// - Parameter value: Found in this snapshot.
-    public func withBytes(of value: BoltValuePlace, _ body: (RawSpan) -> Void) {
+    package func withBytes(of value: BoltValuePlace, _ body: (RawSpan) -> Void) {
         self.checkOpen()
         let start = Int(value.offset)
         let bytes = unsafe UnsafeRawBufferPointer(rebasing: self.source.mapping.bytes[start..<(start + value.count)])
@@ -76,7 +76,7 @@ public final class BoltReadTransaction: Sendable {
     }
 
     /// Waits until a value that was just found is in memory, so that who reads it next does not wait for the disk.
-    public func load(_ value: BoltValuePlace) {
+    package func load(_ value: BoltValuePlace) {
         self.checkOpen()
         // The search has read the page on which its key ends.
         for offset in stride(from: (Int(value.offset) + 4095) & ~4095, to: Int(value.offset) + value.count, by: 4096) {
@@ -85,7 +85,7 @@ public final class BoltReadTransaction: Sendable {
     }
 
     /// Announces that a value is read soon. The processor finds the rest of a long one by itself.
-    public func prefetch(_ value: BoltValuePlace) {
+    package func prefetch(_ value: BoltValuePlace) {
         let start = unsafe self.source.mapping.bytes.baseAddress! + Int(value.offset)
         for offset in stride(from: 0, to: min(value.count, 2048), by: 64) { unsafe quorate_prefetch(start + offset) }
     }
@@ -93,22 +93,22 @@ public final class BoltReadTransaction: Sendable {
     // MARK: The image
 
     /// Bytes of the file that holds this state alone, as etcd's snapshots do: its pages, with both meta pages naming them.
-    public var imageBytes: Int64 { Int64(self.meta.highWaterMark) * Int64(self.meta.pageSize) }
+    package var imageBytes: Int64 { Int64(self.meta.highWaterMark) * Int64(self.meta.pageSize) }
 
     /// Makes sure that what was read up to now is what the transaction shows. To be called after reading on a thread other
     /// than the database's owner's, who may have closed it meanwhile.
-    public func checkUndisturbed() throws(BoltError) {
+    package func checkUndisturbed() throws(BoltError) {
         guard self.readers.isRevoked else { return }
         throw BoltError(file: self.source.file, offset: 0, what: "the database was closed while a snapshot of it was read")
     }
 
     /// An error of this file.
-    public func error(_ what: String) -> BoltError { BoltError(file: self.source.file, offset: 0, what: what) }
+    package func error(_ what: String) -> BoltError { BoltError(file: self.source.file, offset: 0, what: what) }
 
     /// A part of that file; shorter only at its end.
     ///
     /// - Throws: When the database has been closed.
-    public func image(at offset: Int64, count: Int) throws(BoltError) -> [UInt8] {
+    package func image(at offset: Int64, count: Int) throws(BoltError) -> [UInt8] {
         self.checkOpen()
         let start = max(0, min(offset, self.imageBytes))
         let end = start + min(Int64(max(0, count)), self.imageBytes - start)
@@ -129,17 +129,17 @@ public final class BoltReadTransaction: Sendable {
 }
 
 /// Where a value stands in its file: to know its length before it is read, and to read it in parts.
-public struct BoltValuePlace: Sendable {
+package struct BoltValuePlace: Sendable {
     let offset: Int64
     /// As the file has it; so a place is no larger than need be, where there are many.
     let size: UInt32
 
     /// Bytes.
-    public var count: Int { Int(self.size) }
+    package var count: Int { Int(self.size) }
 }
 
 /// A bucket as a snapshot shows it.
-public struct BoltReadBucket {
+package struct BoltReadBucket {
     private let transaction: BoltReadTransaction
     private let content: BucketContent
 
@@ -149,7 +149,7 @@ public struct BoltReadBucket {
     }
 
     /// A number that stands beside the bucket; etcd does not use it.
-    public var sequence: UInt64 { self.content.sequence }
+    package var sequence: UInt64 { self.content.sequence }
 
     private var tree: Tree {
         get throws(BoltError) {
@@ -164,7 +164,7 @@ public struct BoltReadBucket {
     }
 
     /// A copy of a key's value; nil where there is none, or where a bucket has that name.
-    public func value(_ key: [UInt8]) throws(BoltError) -> [UInt8]? {
+    package func value(_ key: [UInt8]) throws(BoltError) -> [UInt8]? {
         guard let entry = unsafe try self.tree.entry(key.span.bytes), !entry.isBucket else { return nil }
         return entry.value
     }
@@ -172,12 +172,12 @@ public struct BoltReadBucket {
     /// Tells, key by key, where its value stands; nil where there is none. See ``BoltReadTransaction/withBytes(of:_:)``.
     ///
     /// - Parameter keys: One after the other, `width` bytes each.
-    public func forEachPlace(of keys: [UInt8], width: Int, _ body: (BoltValuePlace?) -> Void) throws(BoltError) {
+    package func forEachPlace(of keys: [UInt8], width: Int, _ body: (BoltValuePlace?) -> Void) throws(BoltError) {
         unsafe try self.tree.forEachPlace(of: keys.span.bytes, width: width, body)
     }
 
     /// Goes over the keys from `start` on and before `end`, in order, buckets left out, until `body` returns false.
-    public func forEach(
+    package func forEach(
         from start: [UInt8] = [], to end: [UInt8]? = nil,
         _ body: (_ key: RawSpan, _ value: RawSpan) throws(BoltError) -> Bool
     ) throws(BoltError) {
@@ -187,7 +187,7 @@ public struct BoltReadBucket {
     }
 
     /// The last key, buckets left out; nil where there is none.
-    public func lastKey() throws(BoltError) -> [UInt8]? {
+    package func lastKey() throws(BoltError) -> [UInt8]? {
         try self.tree.lastKey()
     }
 
@@ -199,7 +199,7 @@ public struct BoltReadBucket {
     }
 
     /// The names of the buckets within, in order.
-    public func bucketNames() throws(BoltError) -> [[UInt8]] {
+    package func bucketNames() throws(BoltError) -> [[UInt8]] {
         var names: [[UInt8]] = []
         try self.tree.forEach(from: [], to: nil) { (name, _, isBucket) throws(BoltError) in
             if isBucket { names.append([UInt8](copying: name)) }
@@ -209,7 +209,7 @@ public struct BoltReadBucket {
     }
 
     /// The bucket of this name within this one; nil where there is none.
-    public func bucket(_ name: [UInt8]) throws(BoltError) -> BoltReadBucket? {
+    package func bucket(_ name: [UInt8]) throws(BoltError) -> BoltReadBucket? {
         let tree = try self.tree
         let (leaf, index, isExact) = unsafe try tree.seek(name.span.bytes)
         guard isExact else { return nil }

@@ -2,12 +2,12 @@ internal import Platform
 
 /// Makes a commit durable, on any thread: it syncs the commit's pages, and then writes and syncs the meta page that refers to
 /// them. A crash at any point leaves the previous durable state or this one.
-public struct BoltSync: Sendable {
+package struct BoltSync: Sendable {
     let file: any DiskFile
     let meta: BoltMeta
 
     /// - Throws: If the disk failed. What it holds is then unknown, and the process must stop.
-    public func run() throws(BoltError) {
+    package func run() throws(BoltError) {
         try onDisk(self.file.path) { () throws(DiskError) in try self.write(syncs: true) }
     }
 

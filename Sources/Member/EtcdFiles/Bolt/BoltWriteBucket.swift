@@ -2,13 +2,13 @@ internal import Platform
 
 /// A bucket as a write transaction sees and changes it. It is the transaction's: once that has ended, or the bucket has been
 /// deleted, using it is a mistake that stops the program.
-public final class BoltWriteBucket {
+package final class BoltWriteBucket {
     /// The share of a page that is filled where one is split. etcd uses 0.9 where keys come in order. From 0.1 to 1.
-    public var fillPercent: Double {
+    package var fillPercent: Double {
         didSet { self.fillPercent = min(1, max(0.1, self.fillPercent)) }
     }
     /// A number that stands beside the bucket; etcd does not use it.
-    public private(set) var sequence: UInt64
+    package private(set) var sequence: UInt64
 
     unowned let transaction: BoltWriteTransaction
     /// The bucket it is in; nil for the one that holds all others.
@@ -29,7 +29,7 @@ public final class BoltWriteBucket {
         didSet { if self.lastLeaf !== oldValue { self.lastLeaf?.reserve(self.expectedAppendBytes) } }
     }
     /// Bytes that the transaction is expected to add after the last key. Memory for them is reserved at once.
-    public var expectedAppendBytes = 0
+    package var expectedAppendBytes = 0
 
     init(_ transaction: BoltWriteTransaction, parent: BoltWriteBucket?, _ content: TakenBucket) {
         self.transaction = transaction
@@ -67,14 +67,14 @@ public final class BoltWriteBucket {
     }
 
     /// A copy of a key's value; nil where there is none, or where a bucket has that name.
-    public func value(_ key: [UInt8]) throws(BoltError) -> [UInt8]? {
+    package func value(_ key: [UInt8]) throws(BoltError) -> [UInt8]? {
         guard let entry = unsafe try self.tree.entry(key.span.bytes), !entry.isBucket else { return nil }
         return entry.value
     }
 
     /// Goes over the keys from `start` on and before `end`, in order, buckets left out, until `body` returns false. What
     /// `body` itself changes it may see or not.
-    public func forEach(
+    package func forEach(
         from start: [UInt8] = [], to end: [UInt8]? = nil,
         _ body: (_ key: RawSpan, _ value: RawSpan) throws(BoltError) -> Bool
     ) throws(BoltError) {
@@ -84,12 +84,12 @@ public final class BoltWriteBucket {
     }
 
     /// The last key, buckets left out; nil where there is none.
-    public func lastKey() throws(BoltError) -> [UInt8]? {
+    package func lastKey() throws(BoltError) -> [UInt8]? {
         try self.tree.lastKey()
     }
 
     /// The names of the buckets within, in order.
-    public func bucketNames() throws(BoltError) -> [[UInt8]] {
+    package func bucketNames() throws(BoltError) -> [[UInt8]] {
         var names: [[UInt8]] = []
         try self.tree.forEach(from: [], to: nil) { (name, _, isBucket) throws(BoltError) in
             if isBucket { names.append([UInt8](copying: name)) }
@@ -99,7 +99,7 @@ public final class BoltWriteBucket {
     }
 
     /// The bucket of this name within this one; nil where there is none.
-    public func bucket(_ name: [UInt8]) throws(BoltError) -> BoltWriteBucket? {
+    package func bucket(_ name: [UInt8]) throws(BoltError) -> BoltWriteBucket? {
         self.checkOpen()
         if let bucket = self.buckets[name] { return bucket }
         guard self.depth < BoltFile.maximumNesting else {
@@ -138,7 +138,7 @@ public final class BoltWriteBucket {
     /// Sets a key's value.
     /// - Throws: Where the key is empty or longer than ``BoltDatabase/maximumKeyBytes``, the value longer than
     ///   ``BoltDatabase/maximumValueBytes``, or the name that of a bucket; and where a page on the way is damaged.
-    public func put(_ key: [UInt8], _ value: [UInt8]) throws(BoltError) {
+    package func put(_ key: [UInt8], _ value: [UInt8]) throws(BoltError) {
         self.checkOpen()
         guard !key.isEmpty, key.count <= BoltDatabase.maximumKeyBytes, value.count <= BoltDatabase.maximumValueBytes else {
             throw self.transaction.error("a key of \(key.count) bytes with a value of \(value.count) cannot be stored")
@@ -154,7 +154,7 @@ public final class BoltWriteBucket {
 
     /// Removes a key; nothing happens where there is none.
     /// - Throws: Where a bucket has that name, and where a page on the way is damaged.
-    public func remove(_ key: [UInt8]) throws(BoltError) {
+    package func remove(_ key: [UInt8]) throws(BoltError) {
         guard let entry = unsafe try self.tree.entry(key.span.bytes) else { return }
         guard !entry.isBucket else { throw self.transaction.error("\"\(text(key))\" is a bucket, not a key") }
         try self.removeElement(key)
@@ -162,7 +162,7 @@ public final class BoltWriteBucket {
 
     /// The bucket of this name within this one, made where there is none.
     @discardableResult
-    public func createBucketIfMissing(_ name: [UInt8]) throws(BoltError) -> BoltWriteBucket {
+    package func createBucketIfMissing(_ name: [UInt8]) throws(BoltError) -> BoltWriteBucket {
         if let bucket = try self.bucket(name) { return bucket }
         guard !name.isEmpty, name.count <= BoltDatabase.maximumKeyBytes else {
             throw self.transaction.error("a bucket cannot be named by \(name.count) bytes")
@@ -176,7 +176,7 @@ public final class BoltWriteBucket {
 
     /// Deletes a bucket and all within.
     /// - Throws: Where there is none of that name; and where a page of it is damaged, when the transaction cannot be committed.
-    public func deleteBucket(_ name: [UInt8]) throws(BoltError) {
+    package func deleteBucket(_ name: [UInt8]) throws(BoltError) {
         guard let bucket = try self.bucket(name) else {
             throw self.transaction.error("there is no bucket \"\(text(name))\" to be deleted")
         }
@@ -193,7 +193,7 @@ public final class BoltWriteBucket {
     }
 
     /// Sets ``sequence``.
-    public func setSequence(_ sequence: UInt64) {
+    package func setSequence(_ sequence: UInt64) {
         self.checkOpen()
         self.sequence = sequence
         self.markChanged()

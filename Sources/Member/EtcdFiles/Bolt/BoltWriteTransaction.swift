@@ -4,15 +4,15 @@ internal import Platform
 ///
 /// It is rolled back when it goes away uncommitted. Using it after its end is a mistake that stops the program; so is a
 /// second one beside it.
-public final class BoltWriteTransaction {
+package final class BoltWriteTransaction {
     let database: BoltDatabase
     let source: PageSource
     /// As it was when this began.
     let meta: BoltMeta
     let fillPercent: Double
-    public private(set) var isOpen = true
+    package private(set) var isOpen = true
     /// The bucket that holds all others.
-    public var root: BoltWriteBucket {
+    package var root: BoltWriteBucket {
         if let outermost { return outermost }
         let content = TakenBucket(rootPage: self.meta.root, sequence: self.meta.sequence)
         let bucket = BoltWriteBucket(self, parent: nil, content)
@@ -46,28 +46,28 @@ public final class BoltWriteTransaction {
     }
 
     /// The number it will have once it is committed.
-    public var transactionID: UInt64 { self.database.nextTransactionID }
+    package var transactionID: UInt64 { self.database.nextTransactionID }
 
     // MARK: Buckets by name
 
     /// Makes a bucket at the top, where there is none of that name.
     @discardableResult
-    public func createBucketIfMissing(_ name: [UInt8]) throws(BoltError) -> BoltWriteBucket {
+    package func createBucketIfMissing(_ name: [UInt8]) throws(BoltError) -> BoltWriteBucket {
         try self.root.createBucketIfMissing(name)
     }
 
     /// Deletes a bucket at the top and all within.
-    public func deleteBucket(_ name: [UInt8]) throws(BoltError) {
+    package func deleteBucket(_ name: [UInt8]) throws(BoltError) {
         try self.root.deleteBucket(name)
     }
 
     /// The names of the buckets at the top, in order.
-    public func bucketNames() throws(BoltError) -> [[UInt8]] {
+    package func bucketNames() throws(BoltError) -> [[UInt8]] {
         try self.root.bucketNames()
     }
 
     /// A bucket at the top; nil where there is none of that name.
-    public func bucket(_ name: [UInt8]) throws(BoltError) -> BoltWriteBucket? {
+    package func bucket(_ name: [UInt8]) throws(BoltError) -> BoltWriteBucket? {
         try self.root.bucket(name)
     }
 
@@ -77,13 +77,13 @@ public final class BoltWriteTransaction {
     }
 
     /// A copy of a key's value; nil where there is no such key or bucket.
-    public func value(_ key: [UInt8], in bucket: [UInt8]) throws(BoltError) -> [UInt8]? {
+    package func value(_ key: [UInt8], in bucket: [UInt8]) throws(BoltError) -> [UInt8]? {
         try self.root.bucket(bucket)?.value(key)
     }
 
     /// As ``BoltWriteBucket/put(_:_:)``.
     /// - Parameter fillPercent: Where it is given, as ``BoltWriteBucket/fillPercent`` from now on.
-    public func put(
+    package func put(
         _ key: [UInt8], _ value: [UInt8], in bucket: [UInt8], fillPercent: Double? = nil
     ) throws(BoltError) {
         let bucket = try self.existing(bucket)
@@ -92,12 +92,12 @@ public final class BoltWriteTransaction {
     }
 
     /// As ``BoltWriteBucket/remove(_:)``.
-    public func remove(_ key: [UInt8], in bucket: [UInt8]) throws(BoltError) {
+    package func remove(_ key: [UInt8], in bucket: [UInt8]) throws(BoltError) {
         try self.existing(bucket).remove(key)
     }
 
     /// As ``BoltWriteBucket/forEach(from:to:_:)``; nothing where there is no such bucket.
-    public func forEach(
+    package func forEach(
         in bucket: [UInt8], from start: [UInt8] = [], to end: [UInt8]? = nil,
         _ body: (_ key: RawSpan, _ value: RawSpan) throws(BoltError) -> Bool
     ) throws(BoltError) {
@@ -109,7 +109,7 @@ public final class BoltWriteTransaction {
     /// Makes all changes durable, unless the database defers its syncs. If nothing was changed, nothing is written.
     /// - Throws: Where nothing has been committed. After a failed sync the database is of no more use, and every later call
     ///   throws the same.
-    public func commit() throws(BoltError) {
+    package func commit() throws(BoltError) {
         precondition(self.isOpen, "a transaction ends once")
         defer { self.end() }
         do throws(BoltError) {
@@ -124,7 +124,7 @@ public final class BoltWriteTransaction {
     }
 
     /// Forgets all changes.
-    public func rollback() {
+    package func rollback() {
         precondition(self.isOpen, "a transaction ends once")
         self.end()
     }

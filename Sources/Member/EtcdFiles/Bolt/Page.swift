@@ -145,13 +145,13 @@ struct Page {
 }
 
 /// A key and its value, or a bucket's name and where its content is.
-public struct BoltEntry: Sendable {
-    public var key: ArraySlice<UInt8>
+package struct BoltEntry: Sendable {
+    package var key: ArraySlice<UInt8>
     /// For a bucket, bytes of the format itself; see ``BoltCursor/bucket(_:)``.
-    public var value: ArraySlice<UInt8>
-    public var isBucket: Bool
+    package var value: ArraySlice<UInt8>
+    package var isBucket: Bool
     /// Bytes from the file's beginning to the key; the value follows it.
-    public var offset: Int64
+    package var offset: Int64
 }
 
 /// Integers as bbolt writes them on every machine that etcd supports: least significant byte first.

@@ -274,7 +274,7 @@ extension RawSpan {
 
 extension [UInt8] {
     /// A copy of bytes that are another's.
-    public init(copying bytes: RawSpan) {
+    package init(copying bytes: RawSpan) {
         self = unsafe bytes.withUnsafeBytes { unsafe [UInt8]($0) }
     }
 }

@@ -1,24 +1,24 @@
-public import EtcdWire
+package import EtcdWire
 
 /// What a log says, from a snapshot on.
-public struct LogContents: Sendable {
+package struct LogContents: Sendable {
     /// The first record of every segment: whose log it is.
-    public var metadata: [UInt8] = []
+    package var metadata: [UInt8] = []
     /// The last hard state.
-    public var state = HardState()
+    package var state = HardState()
     /// The entries after the snapshot the log was read from, with no gap; none when it was not read from one.
-    public var entries: [RaftEntry] = []
+    package var entries: [RaftEntry] = []
     /// Every snapshot record, oldest first.
-    public var snapshots: [WALSnapshot] = []
+    package var snapshots: [WALSnapshot] = []
     /// The index of the last entry, wherever it stands.
-    public var lastIndex: UInt64 = 0
+    package var lastIndex: UInt64 = 0
     /// The last snapshot record, if no hard state follows it. A crash may have come between the two.
     package var trailingSnapshot: WALSnapshot?
 
     package init() {}
 
     /// The snapshots that may be started from: those at or below the commit index. Newest last.
-    public var validSnapshots: [WALSnapshot] {
+    package var validSnapshots: [WALSnapshot] {
         self.snapshots.filter { $0.index <= self.state.commit }
     }
 

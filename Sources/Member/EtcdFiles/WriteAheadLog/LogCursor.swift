@@ -1,18 +1,18 @@
-public import EtcdWire
+package import EtcdWire
 internal import Platform
 
 /// A record of a log, and where it stands.
-public struct LogItem: Sendable, Hashable {
-    public var segment: SegmentName
+package struct LogItem: Sendable, Hashable {
+    package var segment: SegmentName
     /// Bytes from the segment's start.
-    public var offset: Int64
+    package var offset: Int64
     /// Where the next record begins.
-    public var end: Int64
+    package var end: Int64
     /// CRC-32C of the data of all records up to this one.
-    public var crc: UInt32
-    public var kind: Kind
+    package var crc: UInt32
+    package var kind: Kind
 
-    public enum Kind: Sendable, Hashable {
+    package enum Kind: Sendable, Hashable {
         /// Whose log it is: an encoded ``WALMetadata``.
         case metadata([UInt8])
         case entry(RaftEntry)
@@ -24,7 +24,7 @@ public struct LogItem: Sendable, Hashable {
 }
 
 /// How a log ends.
-public enum LogEnd: Sendable, Hashable {
+package enum LogEnd: Sendable, Hashable {
     /// Nothing but free space follows the last record.
     case clean
     /// The last write was interrupted: nobody was told that it was done, and it may be cut off.
@@ -35,7 +35,7 @@ public enum LogEnd: Sendable, Hashable {
 
 /// Reads a log record by record, in the order they were written, in bounded memory: about a megabyte, or the longest record
 /// where that is more. Each record's checksum is verified before it is given out.
-public struct LogCursor: Sendable {
+package struct LogCursor: Sendable {
     private let directory: String
     private let disk: any Disk
     private let configuration: WALConfiguration
@@ -51,7 +51,7 @@ public struct LogCursor: Sendable {
     private(set) var lastIndex: UInt64 = 0
     private var failure: WALError?
     /// How the log ends, once ``next()`` has returned nil.
-    public private(set) var end: LogEnd?
+    package private(set) var end: LogEnd?
     /// Whether the log is torn because its file ends inside a record. A reader cannot tell a full disk from a truncation.
     package private(set) var isCutOff = false
 
@@ -69,7 +69,7 @@ public struct LogCursor: Sendable {
     }
 
     /// The next record; nil after the last, where a torn tail counts as not there. Damage throws, now and ever after.
-    public mutating func next() throws(WALError) -> LogItem? {
+    package mutating func next() throws(WALError) -> LogItem? {
         guard let record = try self.nextRecord(), let window else { return nil }
         return LogItem(
             segment: record.segment, offset: Int64(record.offset), end: Int64(self.offset), crc: self.crc ?? 0,

@@ -1,13 +1,13 @@
-public import EtcdWire
-public import Platform
+package import EtcdWire
+package import Platform
 
 /// Reads a log that another process writes, as it grows: each ``poll(limit:)`` gives what was added since the one before.
 ///
 /// It locks and changes nothing. A record that is not whole is one being written, and is waited for; once a further segment
 /// is there, nothing more can come, and it is damage. Owned by one thread; every call blocks.
-public struct LogFollower {
+package struct LogFollower {
     /// What an entry of the log is about: its records but for those of the format itself.
-    public enum Record: Sendable, Hashable {
+    package enum Record: Sendable, Hashable {
         case entry(RaftEntry)
         case state(HardState)
         case snapshot(WALSnapshot)
@@ -16,9 +16,9 @@ public struct LogFollower {
     /// Bytes read at once.
     private static let chunk = 1 << 18
 
-    public let directory: String
+    package let directory: String
     /// Whose log it is; nil until the first segment was read.
-    public private(set) var metadata: WALMetadata?
+    package private(set) var metadata: WALMetadata?
     private let disk: any Disk
     private var name: SegmentName
     private var file: any DiskFile
@@ -32,7 +32,7 @@ public struct LogFollower {
     private var isTailTorn = false
 
     /// - Parameter index: Where to begin: the first record given is at or before the entry that follows this one.
-    public init(_ directory: String, after index: UInt64, disk: any Disk) throws(WALError) {
+    package init(_ directory: String, after index: UInt64, disk: any Disk) throws(WALError) {
         let names = try LogReader.names(directory, from: index, disk: disk)
         self.directory = directory
         self.disk = disk
@@ -43,7 +43,7 @@ public struct LogFollower {
 
     /// What was added since the last call, oldest first; empty when nothing was.
     /// - Parameter limit: Bytes after which the call ends though there is more.
-    public mutating func poll(limit: Int = 4 << 20) throws(WALError) -> [Record] {
+    package mutating func poll(limit: Int = 4 << 20) throws(WALError) -> [Record] {
         var records: [Record] = []
         var read = 0
         self.isAtEnd = false

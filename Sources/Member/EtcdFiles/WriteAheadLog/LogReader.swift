@@ -1,11 +1,11 @@
-public import EtcdWire
-public import Platform
+package import EtcdWire
+package import Platform
 
 /// Reads a log without changing it, or needing to own it.
-public enum LogReader {
+package enum LogReader {
     /// All of a log's segments, put together. A torn tail is left out; anything worse throws.
     /// - Parameter snapshot: Where to collect entries from; nil collects none, and checks no snapshot.
-    public static func read(
+    package static func read(
         _ directory: String, after snapshot: WALSnapshot? = nil, disk: any Disk, configuration: WALConfiguration = .init()
     ) throws(WALError) -> LogContents {
         var builder = LogBuilder(after: snapshot)
@@ -16,7 +16,7 @@ public enum LogReader {
 
     /// The records of a log, one after another.
     /// - Parameter snapshot: Where the segments that reading from it does not need are left out; nil begins at the first.
-    public static func cursor(
+    package static func cursor(
         _ directory: String, from snapshot: WALSnapshot? = nil, disk: any Disk, configuration: WALConfiguration = .init()
     ) throws(WALError) -> LogCursor {
         let names = try self.names(directory, from: snapshot?.index, disk: disk)
@@ -24,7 +24,7 @@ public enum LogReader {
     }
 
     /// The records of some of a log's segments, of which each follows the one before it; to go on behind damage, or a gap.
-    public static func cursor(
+    package static func cursor(
         _ directory: String, segments: [SegmentName], disk: any Disk, configuration: WALConfiguration = .init()
     ) -> LogCursor {
         precondition(!segments.isEmpty, "a cursor goes over one segment or more")
@@ -35,7 +35,7 @@ public enum LogReader {
     /// - Parameter visit: Returns false to stop.
     /// - Returns: How the log ends; nil where the visit stopped before.
     @discardableResult
-    public static func forEach(
+    package static func forEach(
         _ directory: String, from snapshot: WALSnapshot? = nil, disk: any Disk, configuration: WALConfiguration = .init(),
         _ visit: (LogItem) throws(WALError) -> Bool
     ) throws(WALError) -> LogEnd? {
@@ -47,7 +47,7 @@ public enum LogReader {
     }
 
     /// The segments a log has, in order, whatever is missing between them.
-    public static func segments(_ directory: String, disk: any Disk) throws(WALError) -> [SegmentName] {
+    package static func segments(_ directory: String, disk: any Disk) throws(WALError) -> [SegmentName] {
         guard try WALError.onDisk({ () throws(DiskError) in try disk.stat(directory) })?.isDirectory == true else {
             throw WALError(.notFound, directory, "there is no log here")
         }
@@ -75,16 +75,16 @@ public enum LogReader {
 }
 
 /// How a log is kept.
-public struct WALConfiguration: Sendable, Hashable {
+package struct WALConfiguration: Sendable, Hashable {
     /// Bytes after which a segment is cut. etcd's is 64,000,000.
-    public var segmentBytes: Int64 = 64_000_000
+    package var segmentBytes: Int64 = 64_000_000
     /// Whether a hard state's commit index is only ever written once all entries up to it are durable in this log, as a
     /// one-member log can promise. Damage at or below it is then known not to be a torn write.
-    public var commitIsDurable = false
+    package var commitIsDurable = false
     /// Whether a segment has its full size from the start, so that writing to it needs no new blocks.
-    public var preallocates = true
+    package var preallocates = true
 
-    public init(segmentBytes: Int64 = 64_000_000, commitIsDurable: Bool = false, preallocates: Bool = true) {
+    package init(segmentBytes: Int64 = 64_000_000, commitIsDurable: Bool = false, preallocates: Bool = true) {
         self.segmentBytes = segmentBytes
         self.commitIsDurable = commitIsDurable
         self.preallocates = preallocates

@@ -1,44 +1,44 @@
-public import EtcdWire
-public import Platform
+package import EtcdWire
+package import Platform
 
 /// What a log holds up to its first damage, all of it verified by the running checksum, and what is wrong with it. For logs
 /// that may be damaged, or anyone's.
-public struct LogSurvey: Sendable, Hashable {
+package struct LogSurvey: Sendable, Hashable {
     /// Whose log it is; nil where not even that can be read.
-    public var metadata: WALMetadata?
+    package var metadata: WALMetadata?
     /// The last hard state.
-    public var state = HardState()
+    package var state = HardState()
     /// Every snapshot record, oldest first.
-    public var snapshots: [WALSnapshot] = []
+    package var snapshots: [WALSnapshot] = []
     /// All there are, those behind a gap or damage too.
-    public var segments: [Segment] = []
+    package var segments: [Segment] = []
     /// The entries that are there without a gap begin here; 0 when there are none. Where a leader had sent a snapshot that
     /// reaches beyond the log, they begin after it.
-    public var firstIndex: UInt64 = 0
-    public var lastIndex: UInt64 = 0
+    package var firstIndex: UInt64 = 0
+    package var lastIndex: UInt64 = 0
     /// The last entry's term.
-    public var lastTerm: UInt64 = 0
+    package var lastTerm: UInt64 = 0
     /// Entry records, those among them that later ones replace.
-    public var entryRecords = 0
-    public var end = LogEnd.clean
+    package var entryRecords = 0
+    package var end = LogEnd.clean
     /// Sequence numbers of segments that are missing between others.
-    public var missing: [ClosedRange<UInt64>] = []
+    package var missing: [ClosedRange<UInt64>] = []
     /// What is wrong, each with file and offset. A torn tail is not.
-    public var findings: [WALError] = []
+    package var findings: [WALError] = []
 
     /// One segment of a log.
-    public struct Segment: Sendable, Hashable {
-        public var name: SegmentName
+    package struct Segment: Sendable, Hashable {
+        package var name: SegmentName
         /// Bytes of the file, free space included.
-        public var size: Int64
+        package var size: Int64
         /// Bytes of it that are verified records.
-        public var verified: Int64 = 0
+        package var verified: Int64 = 0
         /// The lowest and highest index of the entries in it; nil where there are none.
-        public var indexes: ClosedRange<UInt64>?
+        package var indexes: ClosedRange<UInt64>?
     }
 
     /// The snapshots that may be started from: those at or below the commit index. Newest last.
-    public var validSnapshots: [WALSnapshot] {
+    package var validSnapshots: [WALSnapshot] {
         self.snapshots.filter { $0.index <= self.state.commit }
     }
 }
@@ -46,7 +46,7 @@ public struct LogSurvey: Sendable, Hashable {
 extension LogReader {
     /// Looks through a log without stopping at damage: what comes before it is told, and what is wrong.
     /// - Throws: Where the disk fails, or there is no log.
-    public static func survey(
+    package static func survey(
         _ directory: String, disk: any Disk, configuration: WALConfiguration = .init()
     ) throws(WALError) -> LogSurvey {
         let names = try self.segments(directory, disk: disk)

@@ -2,17 +2,17 @@ internal import Platform
 
 /// The name of a segment: its sequence number, and the index its entries begin at.
 /// `%016x-%016x.wal`, as etcd names them.
-public struct SegmentName: Sendable, Hashable, Comparable, CustomStringConvertible {
-    public var sequence: UInt64
-    public var index: UInt64
+package struct SegmentName: Sendable, Hashable, Comparable, CustomStringConvertible {
+    package var sequence: UInt64
+    package var index: UInt64
 
-    public init(sequence: UInt64, index: UInt64) {
+    package init(sequence: UInt64, index: UInt64) {
         self.sequence = sequence
         self.index = index
     }
 
     /// Nil for any other file name.
-    public init?(_ name: String) {
+    package init?(_ name: String) {
         let bytes = Array(name.utf8)
         guard bytes.count == 37, bytes[16] == UInt8(ascii: "-"), bytes[33...].elementsEqual(".wal".utf8),
             let sequence = Self.value(bytes[..<16]), let index = Self.value(bytes[17..<33])
@@ -20,7 +20,7 @@ public struct SegmentName: Sendable, Hashable, Comparable, CustomStringConvertib
         self.init(sequence: sequence, index: index)
     }
 
-    public var description: String {
+    package var description: String {
         "\(hexadecimal(self.sequence, digits: 16))-\(hexadecimal(self.index, digits: 16)).wal"
     }
 
@@ -29,7 +29,7 @@ public struct SegmentName: Sendable, Hashable, Comparable, CustomStringConvertib
         self.sequence < .max && next.sequence == self.sequence + 1
     }
 
-    public static func < (left: SegmentName, right: SegmentName) -> Bool {
+    package static func < (left: SegmentName, right: SegmentName) -> Bool {
         (left.sequence, left.index) < (right.sequence, right.index)
     }
 

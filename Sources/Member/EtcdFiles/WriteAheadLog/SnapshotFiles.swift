@@ -1,19 +1,19 @@
-public import EtcdWire
-public import Platform
+package import EtcdWire
+package import Platform
 
 /// A directory of `.snap` files: states, each named by the term and index of the log it stands at.
 /// `%016x-%016x.snap`, each holding an encoded ``SnapshotFile`` around an encoded ``RaftSnapshot``.
-public struct SnapshotFiles: Sendable {
-    public let directory: String
+package struct SnapshotFiles: Sendable {
+    package let directory: String
     private let disk: any Disk
 
-    public init(_ directory: String, disk: any Disk) {
+    package init(_ directory: String, disk: any Disk) {
         self.directory = directory
         self.disk = disk
     }
 
     /// Writes a state durably: under a temporary name, synced, renamed, the directory synced.
-    public func save(_ snapshot: RaftSnapshot) throws(WALError) {
+    package func save(_ snapshot: RaftSnapshot) throws(WALError) {
         let data = snapshot.encoded()
         let bytes = SnapshotFile(crc: CRC32C.checksum(data), data: data).encoded()
         let path = self.path(WALSnapshot(index: snapshot.metadata.index, term: snapshot.metadata.term))
@@ -29,7 +29,7 @@ public struct SnapshotFiles: Sendable {
     }
 
     /// Reads the state a log's snapshot record speaks of, and checks that it is that one and whole.
-    public func load(_ snapshot: WALSnapshot) throws(WALError) -> RaftSnapshot {
+    package func load(_ snapshot: WALSnapshot) throws(WALError) -> RaftSnapshot {
         let path = self.path(snapshot)
         guard try WALError.onDisk({ () throws(DiskError) in try self.disk.stat(path) }) != nil else {
             throw WALError(.notFound, path, "the file is missing")
@@ -50,26 +50,26 @@ public struct SnapshotFiles: Sendable {
     }
 
     /// What ``newest(of:)`` found.
-    public struct Newest: Sendable, Hashable {
+    package struct Newest: Sendable, Hashable {
         /// The newest snapshot whose state is whole; nil where there is none.
-        public var snapshot: WALSnapshot?
+        package var snapshot: WALSnapshot?
         /// Its state; nil for the snapshot at index 0, which begins every log.
-        public var state: RaftSnapshot?
+        package var state: RaftSnapshot?
         /// What is wrong with the states of newer ones, newest first.
-        public var problems: [Problem]
+        package var problems: [Problem]
     }
 
     /// A state that cannot be read, and why.
-    public struct Problem: Sendable, Hashable {
-        public var snapshot: WALSnapshot
-        public var error: WALError
+    package struct Problem: Sendable, Hashable {
+        package var snapshot: WALSnapshot
+        package var error: WALError
     }
 
     /// The newest state that is whole, among those a log says may be started from. Files of states that the log does not name
     /// count for nothing: a state is written before the log's record of it.
     /// - Parameter candidates: ``LogContents/validSnapshots``, oldest first.
     /// - Throws: Where the disk fails. A file that is damaged or missing is told of.
-    public func newest(of candidates: [WALSnapshot]) throws(WALError) -> Newest {
+    package func newest(of candidates: [WALSnapshot]) throws(WALError) -> Newest {
         var problems: [Problem] = []
         for candidate in candidates.reversed() {
             if candidate.index == 0 { return Newest(snapshot: candidate, state: nil, problems: problems) }
@@ -84,7 +84,7 @@ public struct SnapshotFiles: Sendable {
     }
 
     /// Renames a state's file to `.snap.broken`, so that it is not tried again.
-    public func moveAside(_ snapshot: WALSnapshot) throws(WALError) {
+    package func moveAside(_ snapshot: WALSnapshot) throws(WALError) {
         let path = self.path(snapshot)
         try WALError.onDisk { () throws(DiskError) in
             try self.disk.rename(path, to: path + ".broken")
@@ -93,26 +93,26 @@ public struct SnapshotFiles: Sendable {
     }
 
     /// The states there are files of, oldest first, whole or not.
-    public func list() throws(WALError) -> [WALSnapshot] {
+    package func list() throws(WALError) -> [WALSnapshot] {
         try WALError.onDisk { () throws(DiskError) in try self.disk.list(self.directory) }
             .compactMap(Self.snapshot(named:))
             .sorted { ($0.index, $0.term) < ($1.index, $1.term) }
     }
 
     /// The indexes of databases that a leader sent and that no member has begun to use, in order: `%016x.snap.db`.
-    public func receivedDatabases() throws(WALError) -> [UInt64] {
+    package func receivedDatabases() throws(WALError) -> [UInt64] {
         try WALError.onDisk { () throws(DiskError) in try self.disk.list(self.directory) }
             .compactMap(Self.receivedDatabase(named:))
             .sorted()
     }
 
     /// Where the database that a leader sent with its snapshot at an index is.
-    public func receivedDatabasePath(_ index: UInt64) -> String {
+    package func receivedDatabasePath(_ index: UInt64) -> String {
         "\(self.directory)/\(hexadecimal(index, digits: 16)).snap.db"
     }
 
     /// Removes the states before an index, and what an interrupted ``save(_:)`` left.
-    public func purge(before index: UInt64) throws(WALError) {
+    package func purge(before index: UInt64) throws(WALError) {
         try WALError.onDisk { () throws(DiskError) in
             for name in try self.disk.list(self.directory) {
                 let isOld = Self.snapshot(named: name).map { $0.index < index } ?? name.hasSuffix(".snap.tmp")
@@ -122,7 +122,7 @@ public struct SnapshotFiles: Sendable {
     }
 
     /// Removes all but the newest `count` states. Received databases are kept, because one may be waiting to be installed.
-    public func purge(keeping count: Int) throws(WALError) {
+    package func purge(keeping count: Int) throws(WALError) {
         precondition(count > 0, "one state is kept at least")
         let states = try self.list().dropLast(count).map(self.path)
         try WALError.onDisk { () throws(DiskError) in

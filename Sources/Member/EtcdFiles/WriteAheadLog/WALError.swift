@@ -1,29 +1,29 @@
-public import Platform
+package import Platform
 
 /// Why a log cannot be opened, read or written. Names the file, and the offset in it where there is one.
-public struct WALError: DiskFailure, Hashable, CustomStringConvertible {
-    public var code: Code
+package struct WALError: DiskFailure, Hashable, CustomStringConvertible {
+    package var code: Code
     /// The file or directory it is about.
-    public var path: String
+    package var path: String
     /// Bytes from the start of the file.
-    public var offset: Int64?
-    public var message: String
+    package var offset: Int64?
+    package var message: String
     /// The disk's own error, where it failed.
-    public var cause: DiskError?
+    package var cause: DiskError?
 
-    public init(_ code: Code, _ path: String, at offset: Int64? = nil, _ message: String) {
+    package init(_ code: Code, _ path: String, at offset: Int64? = nil, _ message: String) {
         self.code = code
         self.path = path
         self.offset = offset
         self.message = message
     }
 
-    public init(_ error: DiskError) {
+    package init(_ error: DiskError) {
         self.init(.disk, error.path, "\(error.operation): \(error.reason)")
         self.cause = error
     }
 
-    public var description: String {
+    package var description: String {
         if let offset = self.offset {
             "\(self.path): at byte \(offset): \(self.message)"
         } else {
@@ -31,7 +31,7 @@ public struct WALError: DiskFailure, Hashable, CustomStringConvertible {
         }
     }
 
-    public enum Code: Sendable, Hashable {
+    package enum Code: Sendable, Hashable {
         /// The disk failed. After it, the log must not be written again.
         case disk
         /// Another process, or another part of this one, has the log open.

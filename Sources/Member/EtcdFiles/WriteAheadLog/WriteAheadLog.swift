@@ -1,13 +1,13 @@
-public import EtcdWire
-public import Platform
+package import EtcdWire
+package import Platform
 
 /// etcd's write-ahead log, open for writing: segments of records with a running CRC-32C, preallocated, locked.
 ///
 /// Each call of ``append(_:_:)`` is one write and one sync; when it returns, its entries are durable. After the first
 /// error every call throws that error again: what a failed sync left behind is unknown, and the process must stop.
 /// Owned by one thread.
-public final class WriteAheadLog {
-    public let directory: String
+package final class WriteAheadLog {
+    package let directory: String
     private let disk: any Disk
     private let configuration: WALConfiguration
     private let metadata: [UInt8]
@@ -44,7 +44,7 @@ public final class WriteAheadLog {
     /// - Parameters:
     ///   - metadata: Whose log it is, an encoded ``WALMetadata``; repeated in each segment.
     ///   - start: The snapshot that the log goes on from; by default it begins at the beginning.
-    public static func create(
+    package static func create(
         _ directory: String, metadata: [UInt8], after start: WALSnapshot = WALSnapshot(), disk: any Disk,
         configuration: WALConfiguration = .init()
     ) throws(WALError) -> WriteAheadLog {
@@ -133,7 +133,7 @@ public final class WriteAheadLog {
 
     /// Opens a log for writing and reads it from a snapshot on. A torn tail is kept beside as `<segment>.broken`, then cut;
     /// what it held was never acknowledged. Damage to anything else throws, and changes nothing.
-    public static func open(
+    package static func open(
         _ directory: String, after snapshot: WALSnapshot, disk: any Disk, configuration: WALConfiguration = .init()
     ) throws(WALError) -> (log: WriteAheadLog, contents: LogContents) {
         let (log, contents, _) = try self.open(directory, from: snapshot, disk, configuration)
@@ -142,7 +142,7 @@ public final class WriteAheadLog {
 
     /// Cuts a torn tail off a log, as ``open(_:after:disk:configuration:)`` does, and as etcd does when it starts.
     /// - Returns: How the log ended before: ``LogEnd/clean`` or ``LogEnd/torn(file:offset:)``. Worse throws.
-    public static func repair(
+    package static func repair(
         _ directory: String, disk: any Disk, configuration: WALConfiguration = .init()
     ) throws(WALError) -> LogEnd {
         let (log, _, end) = try self.open(directory, from: nil, disk, configuration)
@@ -268,7 +268,7 @@ public final class WriteAheadLog {
 
     /// Writes entries and, where given, a hard state after them, and makes them durable: one write, one sync. A hard state
     /// that only moves the commit index is written but not waited for, as in etcd.
-    public func append(_ entries: [RaftEntry], _ state: HardState? = nil) throws(WALError) {
+    package func append(_ entries: [RaftEntry], _ state: HardState? = nil) throws(WALError) {
         if let failure { throw failure }
         // An empty state says nothing, and is not written; one without a term is none.
         let state = state == HardState() ? nil : state
@@ -293,7 +293,7 @@ public final class WriteAheadLog {
     }
 
     /// Notes that a snapshot is durable, so that the log can be read from it.
-    public func append(_ snapshot: WALSnapshot) throws(WALError) {
+    package func append(_ snapshot: WALSnapshot) throws(WALError) {
         if let failure { throw failure }
         var bytes: [UInt8] = []
         Frame.append(.snapshot, snapshot.encoded(), crc: &self.crc, to: &bytes)
@@ -302,7 +302,7 @@ public final class WriteAheadLog {
     }
 
     /// Waits for what was written without waiting: a commit index that something else is about to rest on.
-    public func sync() throws(WALError) {
+    package func sync() throws(WALError) {
         if let failure { throw failure }
         let file = self.segments[self.segments.count - 1].file
         try self.guarded { () throws(DiskError) in try file.sync() }
@@ -329,7 +329,7 @@ public final class WriteAheadLog {
     }
 
     /// Ends the segment and begins the next: whole and durable under a temporary name before it gets its own.
-    public func cut() throws(WALError) {
+    package func cut() throws(WALError) {
         if let failure { throw failure }
         let last = self.segments[self.segments.count - 1]
         let name = SegmentName(sequence: last.name.sequence + 1, index: self.lastIndex + 1)
@@ -362,7 +362,7 @@ public final class WriteAheadLog {
     /// Removes the segments that reading from a snapshot at `index` does not need. Oldest first, each made durable before
     /// the next, so that no crash leaves a gap.
     /// - Parameter count: So many of the newest stay in any case. etcd's servers keep 5.
-    public func purge(before index: UInt64, keeping count: Int = 1) throws(WALError) {
+    package func purge(before index: UInt64, keeping count: Int = 1) throws(WALError) {
         precondition(count > 0, "the segment that is written stays")
         if let failure { throw failure }
         let names = try WALError.onDisk { () throws(DiskError) in try self.disk.list(self.directory) }
@@ -378,7 +378,7 @@ public final class WriteAheadLog {
     }
 
     /// Lets go of all segments but the newest: they stay on the disk, and are neither locked nor purged any more.
-    public func release() throws(WALError) {
+    package func release() throws(WALError) {
         for segment in self.segments.dropLast() {
             try self.guarded { () throws(DiskError) in try segment.file.close() }
         }
@@ -386,12 +386,12 @@ public final class WriteAheadLog {
     }
 
     /// The newest segment, which is being written.
-    public var segment: SegmentName { self.segments[self.segments.count - 1].name }
+    package var segment: SegmentName { self.segments[self.segments.count - 1].name }
     /// Bytes of records in it.
-    public var segmentSize: Int64 { self.offset }
+    package var segmentSize: Int64 { self.offset }
 
     /// Ends the log. What was appended is durable already.
-    public func close() throws(WALError) {
+    package func close() throws(WALError) {
         for segment in self.segments {
             try WALError.onDisk { () throws(DiskError) in try segment.file.close() }
         }

@@ -1,11 +1,11 @@
 /// Why a request has no answer: what gRPC says of a call that failed, or the gateway of a request that it does not take.
 /// HTTP status and texts are those of etcd.
-public struct GatewayError: Error, Hashable {
+package struct GatewayError: Error, Hashable {
     /// gRPC's code.
-    public var code: Int
-    public var message: String
+    package var code: Int
+    package var message: String
 
-    public init(code: Int, _ message: String) {
+    package init(code: Int, _ message: String) {
         self.code = code
         self.message = message
     }
@@ -16,7 +16,7 @@ public struct GatewayError: Error, Hashable {
     }
 
     /// The HTTP status of the answer.
-    public func httpStatus(_ style: GatewayStyle) -> Int {
+    package func httpStatus(_ style: GatewayStyle) -> Int {
         switch self.code {
         case 0: 200
         case 1: style == .first ? 408 : 499
@@ -34,7 +34,7 @@ public struct GatewayError: Error, Hashable {
     }
 
     /// The body of the answer to a call, as `application/json`.
-    public func body(_ style: GatewayStyle) -> [UInt8] {
+    package func body(_ style: GatewayStyle) -> [UInt8] {
         var text = JSONText(style)
         text.error(self)
         return text.text
@@ -43,7 +43,7 @@ public struct GatewayError: Error, Hashable {
     /// The line by which a stream of answers says that it failed.
     ///
     /// - Parameter reason: What HTTP calls the status, such as `Bad Request`. Only the first gateway says it.
-    public func line(reason: String, _ style: GatewayStyle) -> [UInt8] {
+    package func line(reason: String, _ style: GatewayStyle) -> [UInt8] {
         guard style == .first else { return JSONText.line("error", self.body(style), style) }
         var text = JSONText(style)
         text.streamError(self, reason: reason)

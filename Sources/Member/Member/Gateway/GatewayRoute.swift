@@ -1,24 +1,24 @@
-public import EtcdWire
+package import EtcdWire
 internal import Platform
 
 /// A request under `/v3/` told as gRPC, and its answer told as JSON: etcd's JSON gateway, without the calls themselves.
-public struct GatewayRoute: Sendable {
+package struct GatewayRoute: Sendable {
     /// The method to call: `/etcdserverpb.KV/Range`.
-    public var rpc: String { self.method.path }
-    public var form: APIMethod.Form { self.method.form }
+    package var rpc: String { self.method.path }
+    package var form: APIMethod.Form { self.method.form }
     /// Whether the call may wait for other clients, for as long as its own does.
-    public var waits: Bool { ["/v3lockpb.Lock/Lock", "/v3electionpb.Election/Campaign"].contains(self.rpc) }
+    package var waits: Bool { ["/v3lockpb.Lock/Lock", "/v3electionpb.Election/Campaign"].contains(self.rpc) }
     let method: APIMethod
     var style = GatewayStyle.first
 
     /// Why there is no route for a request.
-    public enum Refusal: Error, Hashable {
+    package enum Refusal: Error, Hashable {
         case unknownPath
         /// Every call is a `POST`.
         case wrongMethod
 
         /// What the second gateway answers.
-        public var error: GatewayError {
+        package var error: GatewayError {
             switch self {
             case .unknownPath: GatewayError(code: 5, "Not Found")
             case .wrongMethod: GatewayError(code: 12, "Method Not Allowed")
@@ -27,12 +27,12 @@ public struct GatewayRoute: Sendable {
     }
 
     /// Whether a request is for the gateway: other paths of a member are not its.
-    public static func isPath(_ target: some StringProtocol) -> Bool {
+    package static func isPath(_ target: some StringProtocol) -> Bool {
         target.hasPrefix("/v3/") || target.hasPrefix("/v3beta/")
     }
 
     /// - Parameter path: As the request has it, without the query, which has no meaning.
-    public static func find(
+    package static func find(
         method: String, path: some StringProtocol, _ style: GatewayStyle = .first
     ) throws(Refusal) -> GatewayRoute {
         guard self.isPath(path), let slash = path.dropFirst().firstIndex(of: "/"),
@@ -44,12 +44,12 @@ public struct GatewayRoute: Sendable {
     }
 
     /// Whether a path is that of a streaming call, which takes a streaming request body or a WebSocket.
-    public static func isStreaming(_ path: Substring) -> Bool {
+    package static func isStreaming(_ path: Substring) -> Bool {
         (try? self.find(method: "POST", path: path)).map { $0.form != .unary } ?? false
     }
 
     /// The request that a body has. An empty body is one without fields; what follows the first value is not looked at.
-    public func message(fromJSON body: [UInt8]) throws(GatewayError) -> [UInt8] {
+    package func message(fromJSON body: [UInt8]) throws(GatewayError) -> [UInt8] {
         var scanner = JSONScanner(body[...])
         guard let element = try scanner.nextElement() else { return self.method.request.init().encoded() }
         return try self.read(element)
@@ -64,7 +64,7 @@ public struct GatewayRoute: Sendable {
 
     /// The requests of a conversation, which stand one after another. The first that cannot be read ends them, without a word
     /// if others came before.
-    public func messages(fromJSON body: [UInt8]) throws(GatewayError) -> [[UInt8]] {
+    package func messages(fromJSON body: [UInt8]) throws(GatewayError) -> [[UInt8]] {
         var scanner = JSONScanner(body[...])
         var messages: [[UInt8]] = []
         do {
@@ -77,7 +77,7 @@ public struct GatewayRoute: Sendable {
     }
 
     /// - Throws: An answer that cannot be read.
-    public func json(fromMessage message: [UInt8]) throws(GatewayError) -> [UInt8] {
+    package func json(fromMessage message: [UInt8]) throws(GatewayError) -> [UInt8] {
         let response: any ListedMessage
         do throws(WireError) { response = try self.method.response.init(decoding: message) } catch {
             throw GatewayError(code: 13, "\(error)")
@@ -86,7 +86,7 @@ public struct GatewayRoute: Sendable {
     }
 
     /// One of many answers, as a line.
-    public func line(fromMessage message: [UInt8]) throws(GatewayError) -> [UInt8] {
+    package func line(fromMessage message: [UInt8]) throws(GatewayError) -> [UInt8] {
         JSONText.line("result", try self.json(fromMessage: message), self.style)
     }
 

@@ -1,11 +1,11 @@
 internal import HTTPServer
-public import MemberCore
+package import MemberCore
 internal import NIOCore
 internal import NIOPosix
-public import Platform
+package import Platform
 
 /// A member of a cluster, serving etcd's API. One per data directory.
-public final class MemberServer: Sendable {
+package final class MemberServer: Sendable {
     private let mailbox: Mailbox<MemberMessage>
     let server: HTTPServer
     /// On the metrics URLs and on those for HTTP alone, where there are any.
@@ -14,9 +14,9 @@ public final class MemberServer: Sendable {
     private let ticks: RepeatedTask
     private let transport: PeerTransport
     /// Where clients are served, ports chosen.
-    public let clientAddresses: [String]
+    package let clientAddresses: [String]
     /// What was found in the data directory that someone should know of, though the member runs.
-    public let remarks: [String]
+    package let remarks: [String]
 
     private init(
         _ mailbox: Mailbox<MemberMessage>, _ server: HTTPServer, _ metricsServer: SideServers?,
@@ -46,7 +46,7 @@ public final class MemberServer: Sendable {
     ///     connections. From any thread.
     ///   - onEnd: Told once, when the member ends by itself: the reason. The process should end with it.
     /// - Throws: ``MemberError``.
-    public static func start(
+    package static func start(
         _ configuration: MemberConfiguration, disk: any Disk = RealDisk(), clock: any WallClock = SystemClock(),
         log: @escaping @Sendable (MemberLogLine) -> Void = { _ in }, onServing: @escaping @Sendable () -> Void = {},
         onEnd: @escaping @Sendable (MemberError) -> Void
@@ -162,7 +162,7 @@ public final class MemberServer: Sendable {
 
     /// Ends the member in order: another one leads, clients are told to go on elsewhere, calls under way are answered, files
     /// are closed. Whoever stops members gives them five seconds: one for the new leader, and what is below.
-    public func stop() async throws {
+    package func stop() async throws {
         await self.resign()
         await self.metricsServer?.shutdown(grace: .zero)
         await self.server.shutdown(grace: .seconds(3))

@@ -1,12 +1,12 @@
 // A member's configuration is part of this module's API.
-public import Platform
+package import Platform
 
 extension MemberConfiguration {
     /// Whether a member without data can begin or join a cluster by these settings. One that has data knows its cluster from
     /// there, and may have another name by now.
     ///
     /// - Throws: ``MemberError`` of code `configuration`.
-    public func checkInitialCluster() throws(MemberError) {
+    package func checkInitialCluster() throws(MemberError) {
         guard self.initialCluster.contains(where: { $0.name == self.name }) else {
             let names = self.initialCluster.map(\.name)
             let near = nearestName(self.name, in: names).map { "did you mean --name \($0)?" } ?? "see --name"

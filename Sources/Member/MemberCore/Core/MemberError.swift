@@ -1,17 +1,17 @@
-public import Platform
+package import Platform
 
 /// Why a member cannot start, or had to stop.
-public struct MemberError: Error, Hashable, CustomStringConvertible {
-    public var code: Code
+package struct MemberError: Error, Hashable, CustomStringConvertible {
+    package var code: Code
     /// Names the file where there is one, and what would help.
-    public var message: String
+    package var message: String
 
-    public init(_ code: Code, _ message: String) {
+    package init(_ code: Code, _ message: String) {
         self.code = code
         self.message = message
     }
 
-    public var description: String { self.message }
+    package var description: String { self.message }
 
     package static let removed = MemberError(.removed, "the cluster has removed this member; it cannot come back")
 
@@ -24,7 +24,7 @@ public struct MemberError: Error, Hashable, CustomStringConvertible {
                 + "remove it with `etcdctl member remove \(id)`, and add a new one")
     }
 
-    public enum Code: Sendable, Hashable {
+    package enum Code: Sendable, Hashable {
         /// The settings do not fit what is on the disk, or each other.
         case configuration
         /// Another process has the data directory open.
@@ -39,7 +39,7 @@ public struct MemberError: Error, Hashable, CustomStringConvertible {
 }
 
 extension MemberError: DiskFailure {
-    public init(_ error: DiskError) {
+    package init(_ error: DiskError) {
         self.init(.disk, error.description)
     }
 }

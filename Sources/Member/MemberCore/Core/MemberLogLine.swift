@@ -1,20 +1,20 @@
 internal import Platform
 
 /// One line of a member's log.
-public struct MemberLogLine: Sendable, Hashable {
+package struct MemberLogLine: Sendable, Hashable {
     /// How much it matters. Each counts for those after it too.
-    public enum Level: Int, Sendable, Hashable, Comparable {
+    package enum Level: Int, Sendable, Hashable, Comparable {
         case debug, info, warning, error
 
-        public static func < (one: Self, other: Self) -> Bool { one.rawValue < other.rawValue }
+        package static func < (one: Self, other: Self) -> Bool { one.rawValue < other.rawValue }
     }
 
-    public var level: Level
-    public var message: String
+    package var level: Level
+    package var message: String
     /// What the message is about, by names that can be searched for, such as `peer`, `took` and `leader`.
-    public var fields: [String: String]
+    package var fields: [String: String]
 
-    public init(_ level: Level, _ message: String, _ fields: [String: String] = [:]) {
+    package init(_ level: Level, _ message: String, _ fields: [String: String] = [:]) {
         self.level = level
         self.message = message
         self.fields = fields

@@ -1,17 +1,17 @@
-public import EtcdWire
-public import Platform
-public import Store
+package import EtcdWire
+package import Platform
+package import Store
 
 /// `GET /members` of a peer URL: the members by their id, as JSON.
-public enum PeerMembers {
+package enum PeerMembers {
     /// The bytes that etcd writes.
-    public static func json(_ members: [ClusterMember]) -> [UInt8] {
+    package static func json(_ members: [ClusterMember]) -> [UInt8] {
         let sorted = members.sorted { $0.id < $1.id }.map { $0.json() }
         return Array("[".utf8) + sorted.joined(separator: Array(",".utf8)) + Array("]\n".utf8)
     }
 
     /// Reads what a peer answered.
-    public static func read(_ json: [UInt8]) throws(PeerDocumentError) -> [ClusterMember] {
+    package static func read(_ json: [UInt8]) throws(PeerDocumentError) -> [ClusterMember] {
         let what = "members"
         guard let elements = try PeerDocumentError.node(json, what).sequence else {
             throw PeerDocumentError(what, "not a list")
@@ -29,23 +29,23 @@ public enum PeerMembers {
 }
 
 /// `GET /version`: what a server is, and what its cluster has agreed to be.
-public struct PeerVersion: Sendable, Hashable {
-    public var server: String
+package struct PeerVersion: Sendable, Hashable {
+    package var server: String
     /// Such as `3.5.0`; `not_decided` until the cluster has agreed.
-    public var cluster: String
+    package var cluster: String
     /// From 3.6 on.
-    public var storage: String?
+    package var storage: String?
 
-    public static let notDecided = "not_decided"
+    package static let notDecided = "not_decided"
 
-    public init(server: String, cluster: String = Self.notDecided, storage: String? = nil) {
+    package init(server: String, cluster: String = Self.notDecided, storage: String? = nil) {
         self.server = server
         self.cluster = cluster
         self.storage = storage
     }
 
     /// The bytes that etcd writes.
-    public func json() -> [UInt8] {
+    package func json() -> [UInt8] {
         var mapping = Mapping()
         mapping["etcdserver"] = .string(self.server)
         mapping["etcdcluster"] = .string(self.cluster)
@@ -53,7 +53,7 @@ public struct PeerVersion: Sendable, Hashable {
         return Node.mapping(mapping).json()
     }
 
-    public init(json: [UInt8]) throws(PeerDocumentError) {
+    package init(json: [UInt8]) throws(PeerDocumentError) {
         let node = try PeerDocumentError.node(json, "version")
         guard let server = node["etcdserver"]?.string, let cluster = node["etcdcluster"]?.string else {
             throw PeerDocumentError("version", "no etcdserver or no etcdcluster")
@@ -63,16 +63,16 @@ public struct PeerVersion: Sendable, Hashable {
 }
 
 /// `GET /raft/probing`: whether a peer is there, and what time it has.
-public struct PeerHealth: Sendable, Hashable {
-    public var isOK: Bool
-    public var now: Timestamp
+package struct PeerHealth: Sendable, Hashable {
+    package var isOK: Bool
+    package var now: Timestamp
 
-    public init(isOK: Bool = true, now: Timestamp) {
+    package init(isOK: Bool = true, now: Timestamp) {
         self.isOK = isOK
         self.now = now
     }
 
-    public func json() -> [UInt8] {
+    package func json() -> [UInt8] {
         var mapping = Mapping()
         mapping["OK"] = .bool(self.isOK)
         // To the nanosecond: the peer warns of clocks that are a second apart.
@@ -81,7 +81,7 @@ public struct PeerHealth: Sendable, Hashable {
         return Node.mapping(mapping).json() + [UInt8(ascii: "\n")]
     }
 
-    public init(json: [UInt8]) throws(PeerDocumentError) {
+    package init(json: [UInt8]) throws(PeerDocumentError) {
         let node = try PeerDocumentError.node(json, "probing")
         guard let isOK = node["OK"]?.bool, let text = node["Now"]?.string, let now = Timestamp(rfc3339: text) else {
             throw PeerDocumentError("probing", "no OK or no Now")
@@ -91,23 +91,23 @@ public struct PeerHealth: Sendable, Hashable {
 }
 
 /// `GET /members/hashkv`, a request with a body: the hash of a peer's keys at a revision, to be compared.
-public enum PeerHashKV {
+package enum PeerHashKV {
     /// - Parameter revision: 0 for the peer's latest.
-    public static func request(revision: Int64) -> [UInt8] {
+    package static func request(revision: Int64) -> [UInt8] {
         var mapping = Mapping()
         if revision != 0 { mapping["revision"] = .int(revision) }
         return Node.mapping(mapping).json()
     }
 
     /// The revision that is asked for.
-    public static func read(request json: [UInt8]) throws(PeerDocumentError) -> Int64 {
+    package static func read(request json: [UInt8]) throws(PeerDocumentError) -> Int64 {
         let node = try PeerDocumentError.node(json, "hashkv request")
         guard node.mapping != nil else { throw PeerDocumentError("hashkv request", "no object") }
         return try PeerDocumentError.number(node, "revision")
     }
 
     /// The bytes that etcd writes: what is zero is left out.
-    public static func json(_ response: HashKVResponse) -> [UInt8] {
+    package static func json(_ response: HashKVResponse) -> [UInt8] {
         func set(_ mapping: inout Mapping, _ name: String, _ number: some BinaryInteger) {
             if number != 0 { mapping[name] = .int(number) }
         }
@@ -124,7 +124,7 @@ public enum PeerHashKV {
         return Node.mapping(mapping).json()
     }
 
-    public static func read(_ json: [UInt8]) throws(PeerDocumentError) -> HashKVResponse {
+    package static func read(_ json: [UInt8]) throws(PeerDocumentError) -> HashKVResponse {
         let node = try PeerDocumentError.node(json, "hashkv")
         guard node.mapping != nil else { throw PeerDocumentError("hashkv", "no object") }
         var response = HashKVResponse()
@@ -142,8 +142,8 @@ public enum PeerHashKV {
 }
 
 /// A document of a peer is not what it should be.
-public struct PeerDocumentError: Error, Hashable, CustomStringConvertible {
-    public var description: String
+package struct PeerDocumentError: Error, Hashable, CustomStringConvertible {
+    package var description: String
 
     init(_ what: String, _ problem: String) {
         self.description = "a peer's \(what): \(problem)"

@@ -1,42 +1,42 @@
-public import EtcdWire
-public import Platform
+package import EtcdWire
+package import Platform
 
 /// The head of a request on a peer URL.
-public struct PeerRequest: Sendable {
-    public var method: String
+package struct PeerRequest: Sendable {
+    package var method: String
     /// Without a query.
-    public var path: String
-    public var headers: [(name: String, value: String)]
+    package var path: String
+    package var headers: [(name: String, value: String)]
 
-    public init(method: String, path: String, headers: [(name: String, value: String)] = []) {
+    package init(method: String, path: String, headers: [(name: String, value: String)] = []) {
         self.method = method
         self.path = path
         self.headers = headers
     }
 
     /// The first header of a name, whatever its case; empty when there is none.
-    public subscript(name: String) -> String {
+    package subscript(name: String) -> String {
         let name = name.lowercased()
         return self.headers.first { $0.name.lowercased() == name }?.value ?? ""
     }
 }
 
 /// What is to be done about a request on a peer URL.
-public struct PeerDecision: Sendable, Hashable {
-    public var answer: PeerRoute
+package struct PeerDecision: Sendable, Hashable {
+    package var answer: PeerRoute
     /// `X-Etcd-Cluster-ID`, if the answer is to carry it.
-    public var clusterID: UInt64?
+    package var clusterID: UInt64?
     /// `X-Server-Version`, if the answer is to carry it.
-    public var serverVersion: String?
+    package var serverVersion: String?
     /// A member that may not be known yet, and says where it is reached.
-    public var remote: Remote?
+    package var remote: Remote?
 
     /// A member that is to be known from now on, if it was not.
-    public struct Remote: Sendable, Hashable {
-        public var id: UInt64
-        public var urls: [String]
+    package struct Remote: Sendable, Hashable {
+        package var id: UInt64
+        package var urls: [String]
 
-        public init(id: UInt64, urls: [String]) {
+        package init(id: UInt64, urls: [String]) {
             self.id = id
             self.urls = urls
         }
@@ -44,7 +44,7 @@ public struct PeerDecision: Sendable, Hashable {
 }
 
 /// How a request on a peer URL is handled.
-public enum PeerRoute: Sendable, Hashable {
+package enum PeerRoute: Sendable, Hashable {
     /// 200, and then the messages for that member, for as long as it reads.
     case openStream(PeerStreamKind, to: UInt64)
     /// The body is a message. 204 once it is processed.
@@ -60,12 +60,12 @@ public enum PeerRoute: Sendable, Hashable {
 }
 
 /// An answer that is an error, with etcd's own words: peers tell errors apart by them.
-public struct PeerRefusal: Error, Sendable, Hashable {
-    public var status: Int
-    public var body: String
-    public var isJSON = false
+package struct PeerRefusal: Error, Sendable, Hashable {
+    package var status: Int
+    package var body: String
+    package var isJSON = false
     /// For `Allow`, where the method is wrong.
-    public var allowed: String?
+    package var allowed: String?
 
     package init(_ status: Int, _ text: String, allowed: String? = nil) {
         self.status = status
@@ -74,7 +74,7 @@ public struct PeerRefusal: Error, Sendable, Hashable {
     }
 
     /// What goes with the body.
-    public var fields: [(name: String, value: String)] {
+    package var fields: [(name: String, value: String)] {
         let type = self.isJSON ? "application/json" : "text/plain; charset=utf-8"
         var fields = [("Content-Type", type)]
         if !self.isJSON { fields.append(("X-Content-Type-Options", "nosniff")) }
@@ -91,22 +91,22 @@ public struct PeerRefusal: Error, Sendable, Hashable {
     }
 
     /// A pipeline's body that is no message.
-    public static let malformedMessage = PeerRefusal(400, "error unmarshalling raft message")
+    package static let malformedMessage = PeerRefusal(400, "error unmarshalling raft message")
     /// Raft did not take a pipeline's message.
-    public static let unprocessedMessage = PeerRefusal(500, "error processing raft message")
+    package static let unprocessedMessage = PeerRefusal(500, "error processing raft message")
     /// A snapshot's message that is of another kind.
-    public static let wrongKind = PeerRefusal(400, "wrong raft message type")
+    package static let wrongKind = PeerRefusal(400, "wrong raft message type")
 
-    public static func undecodedSnapshot(_ error: some Error) -> PeerRefusal {
+    package static func undecodedSnapshot(_ error: some Error) -> PeerRefusal {
         PeerRefusal(400, "failed to decode raft message (\(error))")
     }
 
-    public static func unsavedSnapshot(_ error: some Error) -> PeerRefusal {
+    package static func unsavedSnapshot(_ error: some Error) -> PeerRefusal {
         PeerRefusal(500, "failed to save KV snapshot (\(error))")
     }
 
     /// For a message that a removed member sent: that member stops when it reads this.
-    public static let removedSender: PeerRefusal = {
+    package static let removedSender: PeerRefusal = {
         var refusal = PeerRefusal(403, "")
         refusal.body = #"{"message":"cannot process message from removed member"}"#
         refusal.isJSON = true
@@ -117,14 +117,14 @@ public struct PeerRefusal: Error, Sendable, Hashable {
 /// Decides what is done about requests on a member's peer URLs, before a body is read.
 ///
 /// Source: etcd's `rafthttp` and `etcdhttp`, with which it agrees in status codes, headers and words.
-public struct PeerEndpoint: Sendable, Hashable {
-    public var clusterID: UInt64
-    public var memberID: UInt64
-    public var version: ReleaseVersion
+package struct PeerEndpoint: Sendable, Hashable {
+    package var clusterID: UInt64
+    package var memberID: UInt64
+    package var version: ReleaseVersion
     /// The oldest release that this member works with.
-    public var minimumClusterVersion: ReleaseVersion
+    package var minimumClusterVersion: ReleaseVersion
 
-    public init(
+    package init(
         clusterID: UInt64, memberID: UInt64, version: ReleaseVersion,
         minimumClusterVersion: ReleaseVersion = ReleaseVersion(3, 0, 0)
     ) {
@@ -137,7 +137,7 @@ public struct PeerEndpoint: Sendable, Hashable {
     /// - Parameters:
     ///   - isPeer: Whether an id is that of another member that this one knows.
     ///   - isRemoved: Whether an id was that of a member that was removed.
-    public func decide(
+    package func decide(
         _ request: PeerRequest, isPeer: (UInt64) -> Bool, isRemoved: (UInt64) -> Bool
     ) -> PeerDecision {
         var decision = PeerDecision(answer: .refuse(.notFound))

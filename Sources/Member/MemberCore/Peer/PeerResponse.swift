@@ -1,5 +1,5 @@
 /// What came of a message or a snapshot that was posted to a peer, or of dialing one of its streams.
-public enum PeerOutcome: Sendable, Hashable {
+package enum PeerOutcome: Sendable, Hashable {
     /// The message was processed, or the stream is open.
     case accepted
     case incompatibleVersion
@@ -13,7 +13,7 @@ public enum PeerOutcome: Sendable, Hashable {
     case failed(String)
 
     /// Reads the answer to `POST /raft` and `POST /raft/snapshot`.
-    public init(postStatus status: Int, body: String) {
+    package init(postStatus status: Int, body: String) {
         switch status {
         case 204: self = .accepted
         case 403: self = .removed
@@ -23,7 +23,7 @@ public enum PeerOutcome: Sendable, Hashable {
     }
 
     /// Reads the head of the answer to a GET of a stream, and its body when it is not 200.
-    public init(streamStatus status: Int, body: String) {
+    package init(streamStatus status: Int, body: String) {
         switch status {
         case 200: self = .accepted
         case 404: self = .notFound

@@ -1,7 +1,7 @@
-public import EtcdWire
+package import EtcdWire
 
 /// The answer to a request about users and roles.
-public enum AuthResponse: Sendable, Hashable {
+package enum AuthResponse: Sendable, Hashable {
     /// What was asked for was done.
     case done(HeaderResponse)
     case status(AuthStatusResponse)
@@ -13,12 +13,12 @@ public enum AuthResponse: Sendable, Hashable {
 }
 
 extension Store {
-    public var isAuthEnabled: Bool { self.auth.isEnabled }
+    package var isAuthEnabled: Bool { self.auth.isEnabled }
     /// Counts the changes of users and roles, from 1.
-    public var authRevision: UInt64 { self.auth.revision }
+    package var authRevision: UInt64 { self.auth.revision }
 
     /// Every user, by name.
-    public var users: [User] {
+    package var users: [User] {
         var users: [User] = []
         self.auth.users.forEach { _, user in
             users.append(user)
@@ -28,7 +28,7 @@ extension Store {
     }
 
     /// Every role, by name.
-    public var roles: [Role] {
+    package var roles: [Role] {
         var roles: [Role] = []
         self.auth.roles.forEach { _, role in
             roles.append(role)

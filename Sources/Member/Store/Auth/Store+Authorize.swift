@@ -1,37 +1,37 @@
-public import EtcdWire
+package import EtcdWire
 
 extension Store {
     /// Checks a request that is not an entry yet, or will not be one, against the current users, roles and ``TxnRules``.
-    public func authorize(_ operation: InternalRaftRequest.Operation, by asker: RequestHeader) throws(StoreError) {
+    package func authorize(_ operation: InternalRaftRequest.Operation, by asker: RequestHeader) throws(StoreError) {
         try self.authorize(operation, asker, .current)
     }
 
     /// Whether somebody may do what root alone may.
-    public func authorizeRootWork(by asker: RequestHeader) throws(StoreError) {
+    package func authorizeRootWork(by asker: RequestHeader) throws(StoreError) {
         if self.auth.isEnabled { try self.permitAdministration(asker) }
     }
 
     /// Checks that the caller is authenticated.
-    public func authorizeUser(_ asker: RequestHeader) throws(StoreError) {
+    package func authorizeUser(_ asker: RequestHeader) throws(StoreError) {
         if self.auth.isEnabled, asker.username.isEmpty { throw .userEmpty }
     }
 
     /// Checks that the caller may renew a lease, which takes write permission for all its keys.
-    public func authorizeRenewal(ofLease id: Int64, by asker: RequestHeader) throws(StoreError) {
+    package func authorizeRenewal(ofLease id: Int64, by asker: RequestHeader) throws(StoreError) {
         try self.authorizeUser(asker)
         if self.auth.isEnabled { try self.permitPuts(onLease: id, asker) }
     }
 
     /// Checks that the caller may read the keys of one or more leases.
     /// - Parameter keys: Not evaluated for root.
-    public func authorizeReading(leaseKeys keys: () -> [[UInt8]], by asker: RequestHeader) throws(StoreError) {
+    package func authorizeReading(leaseKeys keys: () -> [[UInt8]], by asker: RequestHeader) throws(StoreError) {
         try self.authorizeUser(asker)
         guard self.auth.isEnabled, self.auth.user(asker.username)?.isRoot != true else { return }
         for key in keys() { try self.permit(.read, key, [], asker) }
     }
 
     /// The keys that are attached to any lease.
-    public var leasedKeys: [[UInt8]] {
+    package var leasedKeys: [[UInt8]] {
         var keys: [[UInt8]] = []
         self.leases.forEach { _, lease in
             lease.keys.forEach { key, _ in
@@ -44,12 +44,12 @@ extension Store {
     }
 
     /// What stands in the header of an entry that a member proposes of its own accord.
-    public var rootHeader: RequestHeader {
+    package var rootHeader: RequestHeader {
         self.auth.isEnabled ? RequestHeader(username: AuthState.root, authRevision: self.auth.revision) : RequestHeader()
     }
 
     /// The bcrypt hash that a user's password must have.
-    public func passwordHash(of user: String) throws(StoreError) -> [UInt8] {
+    package func passwordHash(of user: String) throws(StoreError) -> [UInt8] {
         guard self.auth.isEnabled else { throw .authNotEnabled }
         guard let user = self.auth.user(user) else { throw .authFailed }
         guard user.options?.noPassword != true else { throw .noPasswordUser }
@@ -89,7 +89,7 @@ extension Store {
 
     /// Whether etcd before 3.4.27 and 3.5.10 refuses what this store, like later releases, carries out: a lease that has keys
     /// is revoked for root, whom those releases too ask for the newest revision of users and roles.
-    public func isRefusedByOlderReleases(_ request: InternalRaftRequest) -> Bool {
+    package func isRefusedByOlderReleases(_ request: InternalRaftRequest) -> Bool {
         guard self.auth.isEnabled, case .leaseRevoke(let revoke) = request.operation,
             let lease = self.leases[revoke.id], lease.keys.first != nil
         else { return false }

@@ -1,15 +1,15 @@
-public import EtcdWire
+package import EtcdWire
 
 /// A member of the cluster as etcd stores it: the row of the bucket `members`.
-public struct ClusterMember: Sendable, Hashable {
-    public var id: UInt64
-    public var peerURLs: [String]
-    public var isLearner: Bool
+package struct ClusterMember: Sendable, Hashable {
+    package var id: UInt64
+    package var peerURLs: [String]
+    package var isLearner: Bool
     /// Empty until the member has started.
-    public var name: String
-    public var clientURLs: [String]
+    package var name: String
+    package var clientURLs: [String]
 
-    public init(id: UInt64, peerURLs: [String], isLearner: Bool = false, name: String = "", clientURLs: [String] = []) {
+    package init(id: UInt64, peerURLs: [String], isLearner: Bool = false, name: String = "", clientURLs: [String] = []) {
         self.id = id
         self.peerURLs = peerURLs
         self.isLearner = isLearner
@@ -18,7 +18,7 @@ public struct ClusterMember: Sendable, Hashable {
     }
 
     /// Reads a member from JSON: its row, or the context of a change of members.
-    public init(json: [UInt8]) throws(StoreError) {
+    package init(json: [UInt8]) throws(StoreError) {
         let object = try JSONObject(json, "a member")
         guard let id = object.number("id") else { throw .fatal("a member: its JSON has no id") }
         self.init(
@@ -27,7 +27,7 @@ public struct ClusterMember: Sendable, Hashable {
     }
 
     /// The bytes that etcd writes.
-    public func json() -> [UInt8] {
+    package func json() -> [UInt8] {
         GoJSON.object { json in
             json.field("id", self.id)
             self.writeRaftAttributes(&json)
@@ -36,7 +36,7 @@ public struct ClusterMember: Sendable, Hashable {
     }
 
     /// The context of the change that adds or promotes the member, as etcd writes it.
-    public func changeContext(isPromotion: Bool = false) -> [UInt8] {
+    package func changeContext(isPromotion: Bool = false) -> [UInt8] {
         GoJSON.object { json in
             json.field("id", self.id)
             self.writeRaftAttributes(&json)
@@ -46,7 +46,7 @@ public struct ClusterMember: Sendable, Hashable {
     }
 
     /// Name and client URLs, as a member publishes them.
-    public func attributes() -> String {
+    package func attributes() -> String {
         String(decoding: GoJSON.object { self.writeAttributes(&$0) }, as: UTF8.self)
     }
 
@@ -65,22 +65,22 @@ public struct ClusterMember: Sendable, Hashable {
 }
 
 /// Whether the cluster may go back to an older release: the row `downgrade` of the bucket `cluster`.
-public struct DowngradeInfo: Sendable, Hashable {
+package struct DowngradeInfo: Sendable, Hashable {
     /// Such as `3.5.0`; empty while not enabled.
-    public var targetVersion: String
-    public var isEnabled: Bool
+    package var targetVersion: String
+    package var isEnabled: Bool
 
-    public init(targetVersion: String = "", isEnabled: Bool = false) {
+    package init(targetVersion: String = "", isEnabled: Bool = false) {
         self.targetVersion = targetVersion
         self.isEnabled = isEnabled
     }
 
-    public init(json: [UInt8]) throws(StoreError) {
+    package init(json: [UInt8]) throws(StoreError) {
         let object = try JSONObject(json, "the downgrade's state")
         self.init(targetVersion: object.string("target-version") ?? "", isEnabled: object.bool("enabled") ?? false)
     }
 
-    public func json() -> [UInt8] {
+    package func json() -> [UInt8] {
         GoJSON.object { json in
             json.field("target-version", self.targetVersion)
             json.field("enabled", self.isEnabled)
@@ -90,7 +90,7 @@ public struct DowngradeInfo: Sendable, Hashable {
 
 extension ConfState {
     /// Reads the row `confState` of the bucket `meta`.
-    public init(json: [UInt8]) throws(StoreError) {
+    package init(json: [UInt8]) throws(StoreError) {
         let object = try JSONObject(json, "the configuration")
         self.init(voters: object.numbers("voters") ?? [], learners: object.numbers("learners") ?? [])
         self.votersOutgoing = object.numbers("voters_outgoing") ?? []
@@ -99,7 +99,7 @@ extension ConfState {
     }
 
     /// The bytes that etcd writes up to 3.6.
-    public func json() -> [UInt8] {
+    package func json() -> [UInt8] {
         GoJSON.object { json in
             if !self.voters.isEmpty { json.field("voters", self.voters) }
             if !self.learners.isEmpty { json.field("learners", self.learners) }

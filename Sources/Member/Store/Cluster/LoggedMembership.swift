@@ -1,4 +1,4 @@
-public import EtcdWire
+package import EtcdWire
 
 /// The members as the log has them. etcd up to 3.5 starts from these, and so hides what is wrong with the rows in its database.
 ///
@@ -12,7 +12,7 @@ extension V2Membership {
     ///   - entries: All of them are committed. Those that are not about members are passed over.
     ///   - rows: What a database says that has applied the same entries. What the log tells of no member is taken from there.
     /// - Throws: Where an entry changes members and makes no sense.
-    public func current(after entries: some Sequence<RaftEntry>, rows: V2Membership) throws(StoreError) -> V2Membership {
+    package func current(after entries: some Sequence<RaftEntry>, rows: V2Membership) throws(StoreError) -> V2Membership {
         var membership = Membership(self)
         for entry in entries {
             // What cannot be read at all is for others to complain of.
@@ -48,7 +48,7 @@ extension V2Membership {
     }
 
     /// Ids of members that are in one of the two alone, or have another role or other peer URLs there, ascending.
-    public func differences(from other: V2Membership) -> [UInt64] {
+    package func differences(from other: V2Membership) -> [UInt64] {
         Set(self.members.map(\.id) + other.members.map(\.id)).sorted().filter { id in
             let (one, two) = (self.members.first { $0.id == id }, other.members.first { $0.id == id })
             return one?.isLearner != two?.isLearner || one?.peerURLs.sorted() != two?.peerURLs.sorted()
@@ -88,7 +88,7 @@ extension Store {
     ///   - tree: The members at some entry.
     ///   - entries: Those after it. They count as far as they are applied.
     /// - Returns: Members whose row was missing or too many, or had another role or other peer URLs.
-    public mutating func restoreMembers(
+    package mutating func restoreMembers(
         _ tree: V2Membership, then entries: [RaftEntry]
     ) throws(StoreError) -> [UInt64] {
         let (rows, applied) = (self.v2Membership(), self.appliedIndex)

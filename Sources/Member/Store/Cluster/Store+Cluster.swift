@@ -1,11 +1,11 @@
-public import EtcdWire
+package import EtcdWire
 
 extension Store {
     /// The members, by id.
-    public var members: [ClusterMember] { self.membership.all }
+    package var members: [ClusterMember] { self.membership.all }
 
     /// Ids that were members and never come back, ascending.
-    public var removedMembers: [UInt64] {
+    package var removedMembers: [UInt64] {
         var ids: [UInt64] = []
         self.membership.removed.forEach { id, _ in
             ids.append(id)
@@ -15,15 +15,15 @@ extension Store {
     }
 
     /// The version that all members have at least, such as `3.5.0`; nil until they have agreed on one.
-    public var clusterVersion: String? { self.membership.clusterVersion }
-    public var downgrade: DowngradeInfo? { self.membership.downgrade }
+    package var clusterVersion: String? { self.membership.clusterVersion }
+    package var downgrade: DowngradeInfo? { self.membership.downgrade }
     /// The release whose rows this member has, as its row says: such as `3.6.0`. Up to 3.5 there is no such row.
-    public var storageVersion: String? { self.membership.storageVersion }
+    package var storageVersion: String? { self.membership.storageVersion }
     /// Who votes and who learns.
-    public var confState: ConfState { self.membership.confState }
+    package var confState: ConfState { self.membership.confState }
 
     /// Members and version as a `.snap` file carries them.
-    public func v2Membership() -> V2Membership {
+    package func v2Membership() -> V2Membership {
         V2Membership(members: self.members, removed: self.removedMembers, clusterVersion: self.clusterVersion)
     }
 
@@ -69,7 +69,7 @@ extension Store {
     ///
     /// What the database says may be wrong: `etcdutl snapshot restore` up to 3.5 leaves the configuration of the cluster
     /// before in it.
-    public mutating func restore(_ state: ConfState, then entries: [RaftEntry]) throws(StoreError) {
+    package mutating func restore(_ state: ConfState, then entries: [RaftEntry]) throws(StoreError) {
         self.membership.confState = state
         for entry in entries where entry.kind == .confChange && entry.index <= self.appliedIndex {
             let change: ConfChange
@@ -139,7 +139,7 @@ extension Store {
 
     /// Makes this member's rows those of another release: nil for 3.5. The row is all that differs. It is no part of what
     /// members share, and no entry changes it.
-    public mutating func migrate(to storageVersion: String?) throws(StoreError) {
+    package mutating func migrate(to storageVersion: String?) throws(StoreError) {
         if let storageVersion {
             try self.backend.put(Meta.storageVersion, Array(storageVersion.utf8), in: .meta)
         } else {

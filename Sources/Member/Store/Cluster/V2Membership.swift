@@ -3,20 +3,20 @@ internal import Platform
 /// What is left of etcd's older store: the members and the cluster's version, as the `.snap` files of releases up to 3.6
 /// carry them. JSON of a tree of nodes: `/0/members/ID/raftAttributes`, `/0/members/ID/attributes`,
 /// `/0/removed_members/ID` and `/0/version`.
-public struct V2Membership: Sendable, Hashable {
+package struct V2Membership: Sendable, Hashable {
     /// By id, ascending.
-    public var members: [ClusterMember]
-    public var removed: [UInt64]
-    public var clusterVersion: String?
+    package var members: [ClusterMember]
+    package var removed: [UInt64]
+    package var clusterVersion: String?
 
-    public init(members: [ClusterMember] = [], removed: [UInt64] = [], clusterVersion: String? = nil) {
+    package init(members: [ClusterMember] = [], removed: [UInt64] = [], clusterVersion: String? = nil) {
         self.members = members
         self.removed = removed
         self.clusterVersion = clusterVersion
     }
 
     /// Reads the data of a snapshot. Whatever else the tree holds is passed over.
-    public init(json: [UInt8]) throws(StoreError) {
+    package init(json: [UInt8]) throws(StoreError) {
         let what = "the snapshot's tree of members"
         guard let root = JSONObject(try JSONObject(json, what)["Root"]),
             let cluster = Self.child("0", of: root)
@@ -45,7 +45,7 @@ public struct V2Membership: Sendable, Hashable {
     }
 
     /// The paths of all keys and directories that clients of the v2 API created, which etcd 3.6 refuses to start with.
-    public static func clientPaths(json: [UInt8]) throws(StoreError) -> (keys: [String], directories: [String]) {
+    package static func clientPaths(json: [UInt8]) throws(StoreError) -> (keys: [String], directories: [String]) {
         guard let root = JSONObject(try JSONObject(json, "the v2 store")["Root"]) else { return ([], []) }
         var (keys, directories) = ([String](), [String]())
         var pending = Self.children("1", of: root).map(\.1)
@@ -76,7 +76,7 @@ public struct V2Membership: Sendable, Hashable {
     }
 
     /// A tree that etcd takes for its own.
-    public func json() -> [UInt8] {
+    package func json() -> [UInt8] {
         var tree = TreeWriter()
         return GoJSON.object { json in
             json.object("Root") { json in

@@ -1,9 +1,9 @@
-public import ArgumentParser
+package import ArgumentParser
 internal import Client
 internal import ClusterState
 internal import EtcdWire
 internal import Network
-public import Platform
+package import Platform
 internal import Resources
 
 /// The runtime and engine for the new members of an adopted cluster.
@@ -140,10 +140,10 @@ struct AdoptServerOptions: ParsableArguments {
 
 /// The command line spells engines in lower case.
 extension EngineType: ExpressibleByArgument {
-    public init?(argument: String) {
+    package init?(argument: String) {
         guard let type = Self.allCases.first(where: { $0.rawValue.lowercased() == argument.lowercased() }) else { return nil }
         self = type
     }
 
-    public static var allValueStrings: [String] { Self.allCases.map { $0.rawValue.lowercased() } }
+    package static var allValueStrings: [String] { Self.allCases.map { $0.rawValue.lowercased() } }
 }

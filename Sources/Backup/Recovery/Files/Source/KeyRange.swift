@@ -1,19 +1,19 @@
 package import EtcdWire
 
 /// Keys: one, or all from `start` up to but without `end`.
-public struct KeyRange: Sendable, Hashable {
-    public var start: [UInt8]
+package struct KeyRange: Sendable, Hashable {
+    package var start: [UInt8]
     /// Nil for the end of all keys.
-    public var end: [UInt8]?
+    package var end: [UInt8]?
 
     /// One key.
-    public init(key: [UInt8]) {
+    package init(key: [UInt8]) {
         self.start = key
         self.end = key + [0]
     }
 
     /// All keys that begin with this; with nothing, all keys.
-    public init(prefix: [UInt8]) {
+    package init(prefix: [UInt8]) {
         self.start = prefix
         var end = prefix
         while end.last == .max { end.removeLast() }
@@ -26,7 +26,7 @@ public struct KeyRange: Sendable, Hashable {
         self.end = rangeEnd.isEmpty ? key + [0] : rangeEnd == [0] ? nil : rangeEnd
     }
 
-    public func contains(_ key: some Sequence<UInt8>) -> Bool { self.contains(Array(key)) }
+    package func contains(_ key: some Sequence<UInt8>) -> Bool { self.contains(Array(key)) }
 
     /// Not generic, because it is called for every key of a history.
     package func contains(_ key: [UInt8]) -> Bool {

@@ -1,11 +1,11 @@
-public import Backups
-public import EtcdFiles
+package import Backups
+package import EtcdFiles
 internal import Glibc
-public import Platform
+package import Platform
 
 /// Why a recovery command could not do what it was asked to.
-public struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {
-    public enum Code: String, Sendable, Hashable {
+package struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {
+    package enum Code: String, Sendable, Hashable {
         /// There is nothing of the kind that was asked for at a path.
         case notFound
         /// Bytes are not what was written.
@@ -20,15 +20,15 @@ public struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {
         case disk
     }
 
-    public var code: Code
+    package var code: Code
     /// The file or directory it is about; empty where it is about several.
-    public var file: String
+    package var file: String
     /// Bytes from the file's beginning to what is wrong.
-    public var offset: Int64?
+    package var offset: Int64?
     /// What is wrong, and where something helps, what to do.
-    public var what: String
+    package var what: String
     /// Whether it is because a backup store does not answer: it may soon do so again.
-    public var isStoreAway = false
+    package var isStoreAway = false
     /// Whether a write on this host failed for lack of space. No backup may be skipped because of that.
     package var isOutOfSpace = false
     /// Whether a WAL segment may differ from what the listing said of it. The catalog must verify it, and choose again.
@@ -38,14 +38,14 @@ public struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {
     /// Whether a dry run cannot tell the result, so that it must be built on a copy of the replica.
     var needsCopy = false
 
-    public init(_ code: Code, _ file: String, at offset: Int64? = nil, _ what: String) {
+    package init(_ code: Code, _ file: String, at offset: Int64? = nil, _ what: String) {
         self.code = code
         self.file = file
         self.offset = offset
         self.what = what
     }
 
-    public var description: String {
+    package var description: String {
         switch (self.file.isEmpty, self.offset) {
         case (true, _): self.what
         case (false, nil): "\(self.file): \(self.what)"
@@ -76,12 +76,12 @@ extension RecoveryError {
         self.init(.damaged, damage.file, at: damage.offset, damage.what + remedy)
     }
 
-    public init(_ error: BoltError) {
+    package init(_ error: BoltError) {
         // What the disk says names the file itself.
         if let cause = error.cause { self.init(cause) } else { self.init(.damaged, error.file, at: error.offset, error.what) }
     }
 
-    public init(_ error: DiskError) {
+    package init(_ error: DiskError) {
         if error.needsIdentity || error.isUndecodable {
             self.init(error.needsIdentity ? .needsIdentity : .damaged, error.path, error.reason)
             return
@@ -91,7 +91,7 @@ extension RecoveryError {
         self.isOutOfSpace = error.isOutOfSpace
     }
 
-    public init(_ error: WALError) {
+    package init(_ error: WALError) {
         if let cause = error.cause, cause.needsIdentity || cause.isUndecodable {
             self.init(cause)
             return
@@ -117,7 +117,7 @@ extension RecoveryError {
         self.init(.disk, cause.path, "this WAL segment was removed while the WAL was read; try again")
     }
 
-    public init(_ error: BackupError) {
+    package init(_ error: BackupError) {
         let code: Code =
             switch error.code {
             case .disk, .unavailable, .denied, .full, .conflict: .disk
@@ -136,16 +136,16 @@ package func inDatabase<Value>(_ body: () throws(BoltError) -> Value) throws(Rec
 }
 
 /// Something in a file that is not as it should be.
-public struct Finding: Sendable, Hashable {
-    public var file: String
+package struct Finding: Sendable, Hashable {
+    package var file: String
     /// Bytes from the file's beginning.
-    public var offset: Int64
-    public var what: String
+    package var offset: Int64
+    package var what: String
     /// Whether something was lost or changed; else it is only worth knowing, as a torn tail of a log is, which a member
     /// leaves behind when it is killed.
-    public var isDamage: Bool
+    package var isDamage: Bool
 
-    public init(_ file: String, at offset: Int64, _ what: String, isDamage: Bool = true) {
+    package init(_ file: String, at offset: Int64, _ what: String, isDamage: Bool = true) {
         self.file = file
         self.offset = offset
         self.what = what

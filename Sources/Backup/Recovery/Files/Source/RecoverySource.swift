@@ -1,15 +1,15 @@
 internal import Backups
 package import EtcdFiles
-public import Platform
+package import Platform
 
 /// A database's file: `member/snap/db`, or a snapshot, which has its hash after the image.
-public struct DatabaseFile: Sendable, Hashable {
-    public var path: String
+package struct DatabaseFile: Sendable, Hashable {
+    package var path: String
     /// Bytes of the database; the file of a snapshot has 32 more.
-    public var imageSize: Int64
-    public var hasHash: Bool
+    package var imageSize: Int64
+    package var hasHash: Bool
     /// When it was last written to.
-    public var modified: Timestamp
+    package var modified: Timestamp
 
     package init(path: String, imageSize: Int64, hasHash: Bool, modified: Timestamp) {
         self.path = path
@@ -29,8 +29,8 @@ public struct DatabaseFile: Sendable, Hashable {
 /// What a path given to a command is.
 ///
 /// Nothing is read but names, sizes, and the first bytes of a file; see ``Inspect`` and ``Verify`` for what is in it.
-public struct RecoverySource: Sendable, Hashable {
-    public enum Kind: String, Sendable, Hashable {
+package struct RecoverySource: Sendable, Hashable {
+    package enum Kind: String, Sendable, Hashable {
         /// A database image and its SHA-256, as `etcdctl snapshot save` writes.
         case snapshot
         case database
@@ -42,16 +42,16 @@ public struct RecoverySource: Sendable, Hashable {
     }
 
     /// As it was given.
-    public let path: String
-    public let kind: Kind
+    package let path: String
+    package let kind: Kind
     /// What is applied: the snapshot, the database file, or the data directory's. Nil where there is none.
-    public var database: DatabaseFile?
+    package var database: DatabaseFile?
     /// Databases a leader sent that the member had not begun to use.
-    public var received: [DatabaseFile]
+    package var received: [DatabaseFile]
     /// The directory of segments.
-    public var log: String?
+    package var log: String?
     /// The directory of `.snap` files.
-    public var snap: String?
+    package var snap: String?
 
     package init(
         path: String, kind: Kind, database: DatabaseFile? = nil, received: [DatabaseFile] = [], log: String? = nil,
@@ -69,7 +69,7 @@ public struct RecoverySource: Sendable, Hashable {
     package var lacksLog: Bool { self.kind == .dataDirectory && self.log == nil }
 
     /// Says what is at a path.
-    public static func open(_ path: String, disk: any Disk) throws(RecoveryError) -> RecoverySource {
+    package static func open(_ path: String, disk: any Disk) throws(RecoveryError) -> RecoverySource {
         let trimmed = Self.withoutTrailingSlash(path)
         guard let info = try RecoveryError.onDisk({ () throws(DiskError) in try disk.stat(trimmed) }) else {
             let remedy =

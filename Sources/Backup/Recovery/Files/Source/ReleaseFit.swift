@@ -1,30 +1,30 @@
 internal import EtcdFiles
 internal import EtcdWire
-public import Platform
+package import Platform
 
 /// Which releases of etcd start on a member's data.
 ///
 /// Rules: etcd, `server/etcdserver/version/downgrade.go` and `server/storage/schema/schema.go`.
-public struct ReleaseFit: Sendable, Hashable {
+package struct ReleaseFit: Sendable, Hashable {
     /// What the members agreed upon last; nil where they have not yet.
-    public var clusterVersion: EtcdLevel?
+    package var clusterVersion: EtcdLevel?
     /// How the database is stored, which is written down from 3.6 on.
-    public var storageVersion: EtcdLevel?
+    package var storageVersion: EtcdLevel?
     /// The last entry after the log's last snapshot that is a request of the older store; nil where there is none. Releases up
     /// to 3.5 publish members and versions by them, and 3.7 stops at one (`Apply` in its `server/etcdserver/apply/apply.go`).
-    public var olderRequest: UInt64?
+    package var olderRequest: UInt64?
     var v2 = V2Content()
 
     /// The first release that starts on it.
-    public var oldest: EtcdLevel { [self.clusterVersion, self.storageVersion].compactMap(\.self).max() ?? EtcdLevel(3, 4) }
+    package var oldest: EtcdLevel { [self.clusterVersion, self.storageVersion].compactMap(\.self).max() ?? EtcdLevel(3, 4) }
     /// The last one that does; nil where none is known that does not.
-    public var newest: EtcdLevel? {
+    package var newest: EtcdLevel? {
         if !self.v2.isEmpty { return EtcdLevel(3, 5) }
         return self.olderRequest == nil ? nil : .first36
     }
 
     /// Why a release does not start on the data, and what helps; nil where it does.
-    public func refusal(of release: EtcdLevel) -> String? {
+    package func refusal(of release: EtcdLevel) -> String? {
         if release < self.oldest {
             return "the data is from etcd \(self.oldest), and \(release) cannot start on it: downgrade the cluster "
                 + "first (`etcdctl downgrade enable \(release)`), and wait until each member's storage version is "
@@ -48,7 +48,7 @@ public struct ReleaseFit: Sendable, Hashable {
     /// - Parameters:
     ///   - path: A data directory.
     ///   - readsDatabase: False while the member runs. The versions are nil then.
-    public static func read(_ path: String, disk: any Disk, readsDatabase: Bool = true) throws(RecoveryError) -> ReleaseFit {
+    package static func read(_ path: String, disk: any Disk, readsDatabase: Bool = true) throws(RecoveryError) -> ReleaseFit {
         let source = try RecoverySource.open(path, disk: disk)
         var fit = ReleaseFit()
         if readsDatabase, let file = source.database {

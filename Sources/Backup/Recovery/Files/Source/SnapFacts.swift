@@ -1,16 +1,16 @@
 internal import EtcdFiles
-public import EtcdWire
+package import EtcdWire
 package import Platform
 internal import Store
 
 /// A `.snap` file: how far the log had come, and who the members were.
-public struct SnapFacts: Sendable, Hashable {
-    public var path: String
-    public var index: UInt64
-    public var term: UInt64
-    public var confState: ConfState?
+package struct SnapFacts: Sendable, Hashable {
+    package var path: String
+    package var index: UInt64
+    package var term: UInt64
+    package var confState: ConfState?
     /// Ids of the members in the older store within it.
-    public var members: [UInt64] { self.tree?.members.map(\.id) ?? [] }
+    package var members: [UInt64] { self.tree?.members.map(\.id) ?? [] }
     /// The older store's members; nil where the file has none, or cannot be read.
     var tree: V2Membership?
     /// What clients of the v2 API have in the older store.

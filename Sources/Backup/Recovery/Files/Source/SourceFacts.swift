@@ -5,18 +5,18 @@ package import Platform
 internal import WALArchive
 
 /// All that is in a source.
-public struct SourceFacts: Sendable, Hashable {
-    public var source: RecoverySource
-    public var database: DatabaseFacts?
+package struct SourceFacts: Sendable, Hashable {
+    package var source: RecoverySource
+    package var database: DatabaseFacts?
     /// Databases that a leader sent and the member had not begun to use.
-    public var received: [DatabaseFacts] = []
-    public var log: LogFacts?
+    package var received: [DatabaseFacts] = []
+    package var log: LogFacts?
     /// `.snap` files, oldest first.
-    public var snaps: [SnapFacts] = []
+    package var snaps: [SnapFacts] = []
     /// Which releases start on a data directory; nil of anything else.
-    public var fit: ReleaseFit?
+    package var fit: ReleaseFit?
     /// What is wrong with files other than databases and the log.
-    public var findings: [Finding] = []
+    package var findings: [Finding] = []
 
     /// Called with every log entry, those that others replace included, and where it stands.
     package typealias EntryVisitor = (RaftEntry, LogItem, inout FindingLog) -> Void
