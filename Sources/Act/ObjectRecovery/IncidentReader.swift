@@ -38,13 +38,13 @@ package struct Incident: Sendable {
     package var leftAlone: [ObjectPlan.Item] = []
     package var warnings: [String] = []
     /// The encrypted objects that were left out only because their labels or release cannot be read.
-    package var undecided: [StorageKey] = []
+    var undecided: [StorageKey] = []
     /// The deleted objects that were asked for, and all deleted objects.
     var selected: Set<StorageKey> = []
     var deleted: Set<StorageKey> = []
     let filter: ObjectFilter
 
-    package func planner(among objects: [ObjectSummary], checks: ObjectChecks) -> UndeletePlanner {
+    func planner(among objects: [ObjectSummary], checks: ObjectChecks) -> UndeletePlanner {
         UndeletePlanner(
             undoing: self.selected, deleted: self.deleted, isExcluded: self.filter.isExcluded, among: objects, checks: checks)
     }

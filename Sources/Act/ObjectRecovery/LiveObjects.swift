@@ -57,7 +57,7 @@ package struct LiveObjects: Sendable {
     /// Reads what the checks need to know about some objects. Only what changed since `previous` is transferred, and the
     /// formats in use are looked up once.
     /// - Parameter lookups: Gets the current versions of `keys`, and returns what else is needed.
-    package func refreshed(
+    func refreshed(
         _ previous: CurrentObjects, keys: [StorageKey], lookups: (CurrentObjects) -> [ObjectLookup]
     ) async throws(EtcdError) -> CurrentObjects {
         var current = previous
@@ -136,7 +136,7 @@ package struct LiveObjects: Sendable {
     }
 
     /// The oldest revision that is not compacted. A member's status lacks it, so it is found by bisection.
-    package func oldestRevision() async throws(EtcdError) -> Int64 {
+    func oldestRevision() async throws(EtcdError) -> Int64 {
         var request = RangeRequest(key: Array(self.layout.root.utf8), keysOnly: true)
         var (low, high) = (Int64(1), try await self.client.range(request).header.revision)
         while low < high {

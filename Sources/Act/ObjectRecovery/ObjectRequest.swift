@@ -24,8 +24,8 @@ package struct ObjectRequest: Sendable, Hashable, Codable {
         }
     }
 
-    package static let maxLimit = 10_000
-    package static let maxSettleSeconds = 600
+    static let maxLimit = 10_000
+    static let maxSettleSeconds = 600
     private static let maxNames = 20
 
     package var verb: Verb
@@ -102,7 +102,7 @@ package struct ObjectRequest: Sendable, Hashable, Codable {
     }
 
     /// Whether a type is named that is not built in.
-    package var namesCustomResource: Bool {
+    var namesCustomResource: Bool {
         let excluded = (self.excluded ?? []).map { $0.split(separator: "/") }.compactMap { $0.dropFirst($0.count / 3).first }
         let words = (self.resource?.split(separator: ",") ?? []) + excluded
         return (words.map(String.init) + self.names.map(\.resource)).contains { APIResource.builtIn(named: $0) == nil }

@@ -107,7 +107,7 @@ extension ObjectSummary {
 }
 
 extension RecoveryError {
-    package static func missing(_ key: StorageKey, at revision: Int64) -> RecoveryError {
+    static func missing(_ key: StorageKey, at revision: Int64) -> RecoveryError {
         RecoveryError(
             .notFound, "", "\(key.argument) does not exist at revision \(revision); `objects history` shows when it did")
     }

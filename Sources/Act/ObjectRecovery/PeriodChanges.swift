@@ -1,6 +1,6 @@
 internal import KubernetesStorage
 internal import Platform
-package import Recovery
+internal import Recovery
 
 /// The changes of a period, reduced to one outcome for each Kubernetes object.
 struct PeriodChanges {
@@ -137,7 +137,7 @@ struct PeriodChanges {
 extension HistoryPeriod {
     /// One of the revisions without a time that may be outside this period. A revision is known to be inside if changes with a
     /// time in the period precede it and, where the period has an end, follow it.
-    package func uncertainRevision(among undated: ClosedRange<Int64>, dated: ClosedRange<Int64>?) -> Int64? {
+    func uncertainRevision(among undated: ClosedRange<Int64>, dated: ClosedRange<Int64>?) -> Int64? {
         guard let dated, undated.lowerBound > dated.lowerBound else { return undated.lowerBound }
         return self.end != nil && undated.upperBound > dated.upperBound ? undated.upperBound : nil
     }

@@ -1,9 +1,9 @@
-package import EtcdWire
-package import KubernetesStorage
-package import Recovery
+internal import EtcdWire
+internal import KubernetesStorage
+internal import Recovery
 
 /// Applies the checks of `objects undelete` to the Kubernetes objects among the keys of a restore by prefix.
-package struct PrefixRestoreChecks: Sendable {
+struct PrefixRestoreChecks: Sendable {
     /// How many values are held in memory at once.
     private static let pageSize = 64
 
@@ -12,11 +12,11 @@ package struct PrefixRestoreChecks: Sendable {
     /// The steps of the PersistentVolumes, by key. No other value is edited.
     private var volumes: [[UInt8]: UndeletePlanner.Step] = [:]
     /// Why keys must not be written, by key.
-    package private(set) var conflicts: [[UInt8]: String] = [:]
-    package private(set) var warnings: [String] = []
+    private(set) var conflicts: [[UInt8]: String] = [:]
+    private(set) var warnings: [String] = []
 
     /// Reads the missing objects and their parents from the earlier state. Blocks.
-    package init(_ found: Undeletion, checks: ObjectChecks) throws(RecoveryError) {
+    init(_ found: Undeletion, checks: ObjectChecks) throws(RecoveryError) {
         var missing: [KeyLayout: [ObjectSummary]] = [:]
         var servers: Set<KeyLayout>?
         for start in stride(from: 0, to: found.missing.count, by: Self.pageSize) {
@@ -55,7 +55,7 @@ package struct PrefixRestoreChecks: Sendable {
     }
 
     /// Reads the running cluster, and sets ``conflicts`` and ``warnings``.
-    package mutating func check(against client: any KeyValueClient) async throws(EtcdError) {
+    mutating func check(against client: any KeyValueClient) async throws(EtcdError) {
         for (layout, planner) in self.planners {
             let current = try await LiveObjects(client, layout).refreshed(
                 CurrentObjects(), keys: planner.scope.map(\.key), lookups: planner.lookups)
@@ -73,14 +73,14 @@ package struct PrefixRestoreChecks: Sendable {
     }
 
     /// The value to write for a key that is not held back.
-    package func value(of key: [UInt8], earlier: [UInt8]) throws(RecoveryError) -> [UInt8] {
+    func value(of key: [UInt8], earlier: [UInt8]) throws(RecoveryError) -> [UInt8] {
         try self.volumes[key]?.checkedValue(earlier: earlier, current: nil) ?? earlier
     }
 }
 
 extension UndeletePlanner.Step {
     /// Like ``value(earlier:current:)``, with an error that names the object.
-    package func checkedValue(earlier: [UInt8], current: [UInt8]?) throws(RecoveryError) -> [UInt8] {
+    func checkedValue(earlier: [UInt8], current: [UInt8]?) throws(RecoveryError) -> [UInt8] {
         do {
             return try self.value(earlier: earlier, current: current)
         } catch {

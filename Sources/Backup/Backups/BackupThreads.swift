@@ -45,7 +45,7 @@ package final class BlockingQueue: Sendable {
     }
 
     /// Queues a call without waiting for it.
-    package func submit(_ call: @escaping @Sendable () -> Void) {
+    func submit(_ call: @escaping @Sendable () -> Void) {
         let needsThread = self.waiting.withLock { waiting in
             defer { waiting = (waiting ?? []) + [call] }
             return waiting == nil

@@ -199,7 +199,7 @@ package struct SnapshotManifest: Sendable, Hashable {
     /// The ``BackupFile/coldStorageClass`` of the snapshot's file. It comes from a listing, and is not stored.
     package var coldStorageClass: String?
     /// The divergences of its timeline in manifests that a listing leaves out, because their snapshots are damaged. Not stored.
-    package var inheritedDivergences: [Divergence] = []
+    var inheritedDivergences: [Divergence] = []
 
     /// The entry of the WAL archive that the snapshot ends with. An external cluster's entries are numbered by revision.
     package var lastEntry: UInt64 {

@@ -1,5 +1,5 @@
 internal import Codecs
-package import Platform
+internal import Platform
 
 /// Identifies who writes to a backup store: a cluster, and the term of its controller.
 package struct StoreWriter: Sendable, Hashable {
@@ -88,7 +88,7 @@ package struct StoreOwners: Sendable, Hashable {
     /// The IDs that clusters remember from before this file was lost and written again.
     private(set) var formerStoreIDs: [String] = []
     /// The lease, identity and restores of each external cluster, by name. The module `ExternalBackups` interprets them.
-    package var externalClusters = Mapping()
+    var externalClusters = Mapping()
     /// Whether the file exists, and cannot be decoded.
     package private(set) var isDamaged = false
     private var isStored = false
@@ -122,7 +122,7 @@ package struct StoreOwners: Sendable, Hashable {
     }
 
     /// False if either ID is unknown: earlier versions drop the store's, and the next claim puts it back.
-    package func isOtherStore(than expected: String?) -> Bool {
+    func isOtherStore(than expected: String?) -> Bool {
         guard let expected, let storeID else { return false }
         return storeID != expected && !self.formerStoreIDs.contains(expected)
     }
@@ -151,7 +151,7 @@ package struct StoreOwners: Sendable, Hashable {
     }
 
     /// Lists an elected writer, which fences those of earlier terms.
-    package mutating func setWriter(_ writer: StoreWriter) { self.set(Entry(writer)) }
+    mutating func setWriter(_ writer: StoreWriter) { self.set(Entry(writer)) }
 
     /// The other clusters of the owner's name that have backups here, and were neither deleted nor replaced. The one with the
     /// newest snapshot is last.

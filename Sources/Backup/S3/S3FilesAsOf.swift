@@ -1,24 +1,24 @@
-package import Backups
-package import Platform
+internal import Backups
+internal import Platform
 internal import Synchronization
 
 /// A read-only view of a versioned bucket as it was at a time: each file's newest version at or before it, unless that is a
 /// delete marker. The pieces of closed WAL segments are left out, because no reader needs them.
 ///
 /// It needs `s3:ListBucketVersions` on the bucket, and `s3:GetObjectVersion` on the files.
-package final class S3FilesAsOf: BackupFiles {
+final class S3FilesAsOf: BackupFiles {
     private struct Folder {
         var files: [String: ObjectVersion]
         var folders: [String]
     }
 
-    package let uri: String
+    let uri: String
     private let bucket: S3Files
     private let time: Timestamp
     /// The past does not change, so each folder is listed once.
     private let folders = Mutex<[String: Folder]>([:])
 
-    package init(_ bucket: S3Files, asOf time: Timestamp) {
+    init(_ bucket: S3Files, asOf time: Timestamp) {
         var place = bucket.client.place
         place.asOf = time
         self.uri = place.uri
@@ -48,7 +48,7 @@ package final class S3FilesAsOf: BackupFiles {
         return folder
     }
 
-    package func list(_ prefix: String) throws(BackupError) -> [BackupFile] {
+    func list(_ prefix: String) throws(BackupError) -> [BackupFile] {
         var (files, pending) = ([BackupFile](), [FileName(prefix).folder])
         while !pending.isEmpty {
             let found = try ConcurrentReads.map(pending, in: self.uri) { name throws(BackupError) in try self.folder(name) }
@@ -58,27 +58,27 @@ package final class S3FilesAsOf: BackupFiles {
         return files.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
     }
 
-    package func stat(_ name: String) throws(BackupError) -> BackupFile? {
+    func stat(_ name: String) throws(BackupError) -> BackupFile? {
         try self.folder(FileName(name).folder).files[name]?.file
     }
 
-    package func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+    func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
         guard let version = try self.folder(FileName(name).folder).files[name] else {
             throw BackupError(.notFound, at: "\(self.uri)/\(name)", "there was no such file at that time")
         }
         return try self.bucket.read(name, version: version, at: offset, count: count)
     }
 
-    package func read(_ file: BackupFile, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+    func read(_ file: BackupFile, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
         try self.read(file.name, at: offset, count: count)
     }
 
-    package func freeBytes() -> Int64? { nil }
-    package func upload(_ name: String) throws(BackupError) -> any BackupUpload { throw self.readOnly }
-    package func remove(_ names: [String]) throws(BackupError) { throw self.readOnly }
-    package func sweep() throws(BackupError) { throw self.readOnly }
+    func freeBytes() -> Int64? { nil }
+    func upload(_ name: String) throws(BackupError) -> any BackupUpload { throw self.readOnly }
+    func remove(_ names: [String]) throws(BackupError) { throw self.readOnly }
+    func sweep() throws(BackupError) { throw self.readOnly }
 
-    package func put(_ name: String, _ bytes: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
+    func put(_ name: String, _ bytes: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
         throw self.readOnly
     }
 

@@ -57,7 +57,7 @@ package struct S3TransportError: Error, Hashable {
     /// `it closed the connection`
     package var reason: String
     /// Whether the server's certificate was rejected. Nothing was sent, and another attempt would end the same way.
-    package var isUntrusted = false
+    var isUntrusted = false
 
     package init(_ reason: String) { self.reason = reason }
 }

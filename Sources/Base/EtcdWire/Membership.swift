@@ -1,18 +1,18 @@
 // membershippb, and the requests by which etcd 3.6 and later keep cluster-wide facts.
 
 /// Where other members reach a member, and whether it votes.
-package struct RaftAttributes: ListedMessage {
-    package var peerURLs: [String] = []
-    package var isLearner: Bool = false
+struct RaftAttributes: ListedMessage {
+    var peerURLs: [String] = []
+    var isLearner: Bool = false
 
-    package init() {}
+    init() {}
 
-    package init(peerURLs: [String] = [], isLearner: Bool = false) {
+    init(peerURLs: [String] = [], isLearner: Bool = false) {
         self.peerURLs = peerURLs
         self.isLearner = isLearner
     }
 
-    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.string(1, "peer_urls", &self.peerURLs)
         try fields.bool(2, "is_learner", &self.isLearner)
     }
@@ -37,20 +37,20 @@ package struct MemberAttributes: ListedMessage {
 }
 
 /// A member of a cluster (`membershippb.Member`). Not the API's ``Member``.
-package struct MembershipMember: ListedMessage {
-    package var id: UInt64 = 0
-    package var raftAttributes: RaftAttributes?
-    package var memberAttributes: MemberAttributes?
+struct MembershipMember: ListedMessage {
+    var id: UInt64 = 0
+    var raftAttributes: RaftAttributes?
+    var memberAttributes: MemberAttributes?
 
-    package init() {}
+    init() {}
 
-    package init(id: UInt64 = 0, raftAttributes: RaftAttributes? = nil, memberAttributes: MemberAttributes? = nil) {
+    init(id: UInt64 = 0, raftAttributes: RaftAttributes? = nil, memberAttributes: MemberAttributes? = nil) {
         self.id = id
         self.raftAttributes = raftAttributes
         self.memberAttributes = memberAttributes
     }
 
-    package mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
+    mutating func visit<Fields: MessageFields>(_ fields: inout Fields) throws(Fields.Failure) {
         try fields.uint64(1, "ID", &self.id)
         try fields.message(2, "raft_attributes", &self.raftAttributes)
         try fields.message(3, "member_attributes", &self.memberAttributes)

@@ -4,9 +4,9 @@
 /// Format: https://protobuf.dev/programming-guides/encoding/
 package struct ProtoReader {
     /// Protobuf's own limit: 2 GiB less one byte.
-    package static let maximumSize = Int(Int32.max)
+    static let maximumSize = Int(Int32.max)
     /// Levels of messages within messages.
-    package static let maximumDepth = 64
+    static let maximumDepth = 64
 
     private let source: ArraySlice<UInt8>
     private var offset: Int
@@ -18,7 +18,7 @@ package struct ProtoReader {
     private var fieldStart: Int
 
     /// How a field's value is laid out.
-    package enum WireType: UInt8, Sendable, Hashable {
+    enum WireType: UInt8, Sendable, Hashable {
         case varint = 0
         case fixed64, lengthDelimited, startGroup, endGroup, fixed32
     }
@@ -73,7 +73,7 @@ package struct ProtoReader {
     }
 
     /// Appends one value, or all of them when they are packed.
-    package mutating func enumerations<Value: RawRepresentable>(into values: inout [Value]) throws(WireError)
+    mutating func enumerations<Value: RawRepresentable>(into values: inout [Value]) throws(WireError)
     where Value.RawValue == Int32 {
         guard self.wireType == .lengthDelimited else {
             values.append(try self.enumeration())

@@ -53,7 +53,7 @@ package struct ProtoWriter: Sendable {
     }
 
     /// Packed, as proto3 writes repeated numbers.
-    package mutating func enumerations<Value: RawRepresentable>(_ field: Int, _ values: [Value]) where Value.RawValue == Int32 {
+    mutating func enumerations<Value: RawRepresentable>(_ field: Int, _ values: [Value]) where Value.RawValue == Int32 {
         guard !values.isEmpty else { return }
         self.message(field) { writer in
             for value in values {

@@ -3,7 +3,7 @@
 /// One message between raft members (`raftpb.Message`). What a field means depends on the kind.
 package struct RaftMessage: WireMessage {
     /// More entries than any member puts into one message; what claims to hold more is refused.
-    package static let maximumEntries = 1 << 20
+    static let maximumEntries = 1 << 20
 
     package var kind: Kind = .hup
     package var to: UInt64 = 0

@@ -37,17 +37,17 @@ package typealias LeaseRevokeResponse = HeaderResponse
 package typealias LeaseCheckpointResponse = HeaderResponse
 package typealias DefragmentResponse = HeaderResponse
 package typealias MoveLeaderResponse = HeaderResponse
-package typealias AuthEnableResponse = HeaderResponse
-package typealias AuthDisableResponse = HeaderResponse
-package typealias AuthUserAddResponse = HeaderResponse
-package typealias AuthUserDeleteResponse = HeaderResponse
-package typealias AuthUserChangePasswordResponse = HeaderResponse
-package typealias AuthUserGrantRoleResponse = HeaderResponse
-package typealias AuthUserRevokeRoleResponse = HeaderResponse
-package typealias AuthRoleAddResponse = HeaderResponse
-package typealias AuthRoleDeleteResponse = HeaderResponse
-package typealias AuthRoleGrantPermissionResponse = HeaderResponse
-package typealias AuthRoleRevokePermissionResponse = HeaderResponse
+typealias AuthEnableResponse = HeaderResponse
+typealias AuthDisableResponse = HeaderResponse
+typealias AuthUserAddResponse = HeaderResponse
+typealias AuthUserDeleteResponse = HeaderResponse
+typealias AuthUserChangePasswordResponse = HeaderResponse
+typealias AuthUserGrantRoleResponse = HeaderResponse
+typealias AuthUserRevokeRoleResponse = HeaderResponse
+typealias AuthRoleAddResponse = HeaderResponse
+typealias AuthRoleDeleteResponse = HeaderResponse
+typealias AuthRoleGrantPermissionResponse = HeaderResponse
+typealias AuthRoleRevokePermissionResponse = HeaderResponse
 
 /// A response with every member, as they are after the change asked for.
 package struct MembersResponse: ListedMessage {

@@ -57,7 +57,7 @@ package struct HTTPServerConfiguration: Sendable {
         /// What a client may send on a stream before the handler has taken it.
         package var streamWindow = 65_535
         /// What a client may send on a connection before it has been read.
-        package var connectionWindow = 1 << 20
+        var connectionWindow = 1 << 20
         /// Memory for the requests of a connection that are larger than a stream's window; a request waits for its share. The
         /// largest message always has room.
         package var requestBudget = 16 << 20
@@ -103,9 +103,9 @@ package struct HTTPServerConfiguration: Sendable {
         package var timeout = TimeAmount.seconds(20)
         /// A client that pings more often, while nothing is sent to it, is turned away with `too_many_pings`. Nil, the default:
         /// it is not. etcd's `--grpc-keepalive-min-time` is 5 s.
-        package var minimumPingInterval: TimeAmount?
+        var minimumPingInterval: TimeAmount?
         /// Whether a client may ping while it has no call under way.
-        package var permitWithoutCalls = false
+        var permitWithoutCalls = false
 
         package init() {}
     }

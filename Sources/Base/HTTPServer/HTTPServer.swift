@@ -1,6 +1,6 @@
 internal import Glibc
 package import NIOCore
-package import NIOHTTP1
+internal import NIOHTTP1
 package import NIOPosix
 internal import NIOSSL
 internal import Network
@@ -71,7 +71,7 @@ package final class HTTPServer: Sendable {
     }
 
     /// Connections that are open.
-    package var connectionCount: Int { self.state.withLock(\.connections) }
+    var connectionCount: Int { self.state.withLock(\.connections) }
 
     /// Tells, on some event loop, what has been counted since the server started.
     package func countCalls(_ body: @escaping @Sendable (CallCounts) -> Void) {

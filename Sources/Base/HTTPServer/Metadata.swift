@@ -20,7 +20,7 @@ package struct Metadata: Sendable {
     }
 
     /// The bytes of a field whose name ends in `-bin`; nil when there is none or it is not base64.
-    package func binary(_ name: String) -> [UInt8]? {
+    func binary(_ name: String) -> [UInt8]? {
         self.headers.first(name: name).flatMap { Base64.decode($0.utf8) }
     }
 }

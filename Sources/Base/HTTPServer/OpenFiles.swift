@@ -9,7 +9,7 @@ package enum OpenFiles {
     }
 
     /// What clients' connections may take of them. The rest is for logs, databases, members and backups, whoever connects.
-    package static var forConnections: Int {
+    static var forConnections: Int {
         let limit = self.limit
         return max(limit / 2, limit - 2_000)
     }

@@ -21,7 +21,7 @@ package final class StreamCall: Sendable {
     }
 
     /// Bytes handed over that the connection has not sent.
-    package var pendingBytes: Int { self.pending.load(ordering: .sequentiallyConsistent) }
+    var pendingBytes: Int { self.pending.load(ordering: .sequentiallyConsistent) }
 
     /// Whether the client reads fast enough. Once this has been false, ``StreamHandler/becameWritable()`` follows when what
     /// is under way has sunk below the low mark. A writer that goes on regardless is ended at the configured limit.

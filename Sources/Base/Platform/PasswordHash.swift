@@ -8,7 +8,7 @@ package enum PasswordHash {
     package static let costs = 4...31
     package static let defaultCost = 10
     /// Bytes of a password that bcrypt looks at.
-    package static let maximumLength = 72
+    static let maximumLength = 72
 
     /// Hashes a password with a fresh salt.
     ///

@@ -105,7 +105,7 @@ package struct CivilTime: Sendable, Hashable {
         return Int((days % 7 + 11) % 7)
     }
 
-    package static func isLeap(_ year: Int) -> Bool {
+    static func isLeap(_ year: Int) -> Bool {
         year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
     }
 

@@ -89,7 +89,7 @@ package struct StoreHead: Sendable, Hashable {
     }
 
     /// Why a promotion from the store would be refused, unless that may only be lag.
-    package func lastingRefusal(at now: Timestamp, maxLag: Duration) -> String? {
+    func lastingRefusal(at now: Timestamp, maxLag: Duration) -> String? {
         self.isCutShort && self.lag(at: now).map { $0 <= maxLag + self.idleAllowance } == true ? nil : self.refusal
     }
 

@@ -57,7 +57,7 @@ package struct SiteProtocol: Sendable {
     }
 
     /// The first one that applies is taken.
-    package var transitions: [Transition] = [
+    var transitions: [Transition] = [
         // A site that runs does not yield, so a promotion as a test does not stop production.
         Transition(.yield, [.active, .handedOver, .reclaiming], to: .standby) {
             $0.isStopped && ($0.hasAnswer(in: \.accepted) || $0.other.map($0.own.isOutranked) == true)
@@ -195,7 +195,7 @@ extension SiteRecord {
     }
 
     /// Whether the other site has completed a later promotion, and has not become a standby since.
-    package func isOutranked(by other: SiteRecord) -> Bool {
+    func isOutranked(by other: SiteRecord) -> Bool {
         other.epoch > self.epoch && other.role != .standby && other.role != .promoting
     }
 

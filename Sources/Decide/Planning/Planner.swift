@@ -232,7 +232,7 @@ extension Action {
     }
 
     /// What carrying it out may cost.
-    package var risk: PlanStep.Risk { self.traits.risk }
+    var risk: PlanStep.Risk { self.traits.risk }
 }
 
 extension Requests {

@@ -22,7 +22,7 @@ package struct BackupSpec: Sendable, Hashable, DefaultFielded {
     package var statedArchive: ArchiveSpec?
     package var statedVerification: VerificationSpec?
     package var statedRetention = Retention()
-    package var statedCompression: BackupCompression?
+    var statedCompression: BackupCompression?
 
     package init() {}
 

@@ -2,7 +2,7 @@ package import Platform
 
 extension Engine {
     /// The releases of etcd whose API and disk format the native engine can keep.
-    package static let nativeVersions = ["3.5", "3.6", "3.7"]
+    static let nativeVersions = ["3.5", "3.6", "3.7"]
 
     /// Fills in the engine that the owner left out. An existing cluster keeps its engine where the version allows, so that no
     /// member changes engine unasked. A new cluster gets the standard one.

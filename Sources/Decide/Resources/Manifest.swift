@@ -197,7 +197,7 @@ package enum Manifest {
 
     /// Whether a file of this name is read where a directory is given: not what editors leave there, such as `orders.yaml~`,
     /// `#orders.yaml#` and `.orders.yaml.swp`.
-    package static func isSpecFile(_ name: String) -> Bool {
+    static func isSpecFile(_ name: String) -> Bool {
         let name = name.lowercased()
         return !name.hasPrefix(".") && [".yaml", ".yml", ".json"].contains { name.hasSuffix($0) }
     }

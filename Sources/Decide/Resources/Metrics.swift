@@ -45,66 +45,66 @@ extension Metric {
         "1 for the condition's current status (true, false or unknown), and 0 for the other two.")
     package static let isQuorate = Metric(
         "quorate_cluster_quorate", .gauge, labels: Self.cluster, "1 while the cluster has quorum.")
-    package static let plannedDisruption = Metric(
+    static let plannedDisruption = Metric(
         "quorate_cluster_planned_disruption", .gauge, labels: Self.cluster,
         "1 while members are down or missing only because of what the controller is doing.")
-    package static let desiredMembers = Metric(
+    static let desiredMembers = Metric(
         "quorate_cluster_members_desired", .gauge, labels: Self.cluster, "Desired number of members.")
     package static let members = Metric(
         "quorate_cluster_members", .gauge, labels: Self.cluster + ["state"], "Members of the cluster, by state.")
-    package static let isMemberLeader = Metric(
+    static let isMemberLeader = Metric(
         "quorate_member_is_leader", .gauge, labels: Self.member, "1 for the member that is the leader.")
-    package static let databaseSize = Metric(
+    static let databaseSize = Metric(
         "quorate_member_database_size_bytes", .gauge, labels: Self.member, "Size of the member's database file.")
-    package static let databaseInUse = Metric(
+    static let databaseInUse = Metric(
         "quorate_member_database_in_use_bytes", .gauge, labels: Self.member,
         "How much of the member's database file is in use; defragmentation frees the rest.")
     package static let certificateExpiry = Metric(
         "quorate_cluster_certificate_expiry_timestamp_seconds", .gauge, labels: Self.cluster,
         "When the cluster's first certificate expires.")
-    package static let lastBackupSuccess = Metric(
+    static let lastBackupSuccess = Metric(
         "quorate_backup_last_success_timestamp_seconds", .gauge, labels: Self.cluster,
         "When the last complete snapshot was taken.")
-    package static let lastBackupVerified = Metric(
+    static let lastBackupVerified = Metric(
         "quorate_backup_last_verified_timestamp_seconds", .gauge, labels: Self.cluster,
         "When a snapshot was last verified successfully.")
-    package static let restoreDuration = Metric(
+    static let restoreDuration = Metric(
         "quorate_backup_restore_duration_seconds", .gauge, labels: Self.cluster,
         "Duration of the last trial restore of a snapshot.")
-    package static let recoveryWindowStart = Metric(
+    static let recoveryWindowStart = Metric(
         "quorate_backup_recovery_window_start_timestamp_seconds", .gauge, labels: Self.cluster,
         "The start of the recovery window. Without a WAL archive, when the oldest intact snapshot was taken.")
-    package static let recoveryWindowEnd = Metric(
+    static let recoveryWindowEnd = Metric(
         "quorate_backup_recovery_window_end_timestamp_seconds", .gauge, labels: Self.cluster,
         "The end of the recovery window. It is updated at least every five minutes.")
-    package static let revisionWindowStart = Metric(
+    static let revisionWindowStart = Metric(
         "quorate_backup_revision_window_start_timestamp_seconds", .gauge, labels: Self.cluster,
         "Since when every revision can be restored. Before the recovery window, some cannot be selected by time.")
     package static let archiveLag = Metric(
         "quorate_backup_archive_lag_seconds", .gauge, labels: Self.cluster,
         "Age of the oldest committed write that is not known to be in the backup store. Absent while that is unknown.")
-    package static let archiveMaxLag = Metric(
+    static let archiveMaxLag = Metric(
         "quorate_backup_archive_max_lag_seconds", .gauge, labels: Self.cluster, "The WAL archive's maxLag in the spec.")
-    package static let standbyLag = Metric(
+    static let standbyLag = Metric(
         "quorate_standby_lag_seconds", .gauge, labels: Self.cluster,
         "Age of the latest point in a standby's source store. 0 while the source is hibernated.")
-    package static let copyReady = Metric(
+    static let copyReady = Metric(
         "quorate_backup_copy_ready", .gauge, labels: Self.cluster + ["copy"], "1 while the copy is known to be up to date.")
-    package static let copyLag = Metric(
+    static let copyLag = Metric(
         "quorate_backup_copy_lag_seconds", .gauge, labels: Self.cluster + ["copy"],
         "Age of the oldest write, or without a WAL archive the oldest snapshot, that the copy may lack.")
-    package static let copyWindowStart = Metric(
+    static let copyWindowStart = Metric(
         "quorate_backup_copy_recovery_window_start_timestamp_seconds", .gauge, labels: Self.cluster + ["copy"],
         "The start of the copy's recovery window.")
-    package static let copyWindowEnd = Metric(
+    static let copyWindowEnd = Metric(
         "quorate_backup_copy_recovery_window_end_timestamp_seconds", .gauge, labels: Self.cluster + ["copy"],
         "The newest point in time that can be restored from the copy.")
     package static let backupFindings = Metric(
         "quorate_backup_findings", .gauge, labels: Self.cluster + ["severity", "reason", "condition"],
         "Number of findings about the backups. Absent while there are none.")
-    package static let damagedBackups = Metric(
+    static let damagedBackups = Metric(
         "quorate_backup_damaged", .gauge, labels: Self.cluster, "Stored snapshots that were found damaged.")
-    package static let backupFailures = Metric(
+    static let backupFailures = Metric(
         "quorate_backup_failures_total", .counter, labels: Self.cluster, "Snapshots that could not be taken.")
 
     // MARK: Members' own figures

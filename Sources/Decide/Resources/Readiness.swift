@@ -68,14 +68,14 @@ extension ReadinessReporting {
 }
 
 /// The encoded form of the status of a ``ReadinessReporting`` resource.
-package struct ReportedStatus<Status: Fielded>: Fielded {
+struct ReportedStatus<Status: Fielded>: Fielded {
     var status: Status
     var observedGeneration: Int64 = 0
     var conditions: [DerivedCondition] = []
 
-    package static var blank: Self { Self(status: .blank) }
+    static var blank: Self { Self(status: .blank) }
 
-    package mutating func fields(_ list: inout Fields) {
+    mutating func fields(_ list: inout Fields) {
         self.status.fields(&list)
         let isOmitted = self.conditions.isEmpty
         list.field(

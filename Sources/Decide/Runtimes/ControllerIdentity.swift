@@ -4,7 +4,7 @@ internal import Glibc
 /// can tell a lost controller from one that is still running on this machine.
 package struct ControllerIdentity: Sendable, Hashable, Codable {
     /// The kernel's boot ID, which differs between machines and between boots of one machine.
-    package var bootID: String
+    var bootID: String
     package var pid: Int32
     /// When the process started, in clock ticks after boot. Distinguishes it from later processes with the same pid.
     package var startTicks: UInt64

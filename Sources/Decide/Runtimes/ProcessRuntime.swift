@@ -21,11 +21,11 @@ package actor ProcessRuntime: Runtime {
         /// Below the kernel's range for outgoing connections (32768 to 60999).
         package var ports: ClosedRange<Int> = 20_000...32_000
         /// Bytes above which a member's log is rotated.
-        package var logLimit: Int64 = 16 << 20
+        var logLimit: Int64 = 16 << 20
         /// How many rotated logs are kept of each member.
-        package var logsKept = 5
+        var logsKept = 5
         /// How long a start watches the new process, to notice one that ends at once. It returns sooner when it made data.
-        package var startWatch: Duration = .milliseconds(100)
+        var startWatch: Duration = .milliseconds(100)
         /// What members inherit, and where `PATH` is looked up.
         package var environment: [String: String] = ProcessInfo.processInfo.environment
         /// The program that native members run: a `quorate`, whatever its file's name. Nil for the one that this process runs.

@@ -1,11 +1,11 @@
 internal import Backups
-package import Platform
+internal import Platform
 
 /// The configuration that kubeadm keeps in the cluster, from which `kubeadm init` rebuilds the same control plane.
-package struct KubeadmConfiguration: Sendable {
+struct KubeadmConfiguration: Sendable {
     /// The keys of the two ConfigMaps in etcd.
-    package static let clusterKey = "/registry/configmaps/kube-system/kubeadm-config"
-    package static let kubeletKey = "/registry/configmaps/kube-system/kubelet-config"
+    static let clusterKey = "/registry/configmaps/kube-system/kubeadm-config"
+    static let kubeletKey = "/registry/configmaps/kube-system/kubelet-config"
 
     private static let encryptionFlag = "encryption-provider-config"
 
@@ -13,7 +13,7 @@ package struct KubeadmConfiguration: Sendable {
     private let kubelet: Mapping?
 
     /// Nil unless the first ConfigMap has a `ClusterConfiguration`.
-    package init?(clusterConfigMap: Node?, kubeletConfigMap: Node?) {
+    init?(clusterConfigMap: Node?, kubeletConfigMap: Node?) {
         func document(_ text: Node?) -> Mapping? { Node.read(yaml: Array((text?.string ?? "").utf8)).first?.root?.mapping }
         guard let cluster = document(clusterConfigMap?["data"]?["ClusterConfiguration"]) else { return nil }
         self.cluster = cluster
@@ -21,8 +21,8 @@ package struct KubeadmConfiguration: Sendable {
     }
 
     /// Nil if clients and kubelets use the address of the first control-plane host.
-    package var controlPlaneEndpoint: String? { self.cluster["controlPlaneEndpoint"]?.string.flatMap { $0.isEmpty ? nil : $0 } }
-    package var kubernetesVersion: String? { self.cluster["kubernetesVersion"]?.string }
+    var controlPlaneEndpoint: String? { self.cluster["controlPlaneEndpoint"]?.string.flatMap { $0.isEmpty ? nil : $0 } }
+    var kubernetesVersion: String? { self.cluster["kubernetesVersion"]?.string }
 
     /// The file for `kubeadm init --config`.
     /// - Parameter apiServer: The lost host's manifest.

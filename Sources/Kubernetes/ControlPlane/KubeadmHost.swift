@@ -47,11 +47,11 @@ package struct KubeadmHost: Sendable {
 
     /// The name for the data that a restore at this time replaces.
     /// - Parameter time: Sorts as the times do.
-    package static func keptName(at time: String) -> String { self.keptPrefix + time }
+    static func keptName(at time: String) -> String { self.keptPrefix + time }
 
     /// The directories with data that restores have replaced, oldest first.
     /// - Parameter includingUndone: Whether to list restored data that was replaced by an undo too.
-    package func keptData(includingUndone: Bool = false) throws(CommandError) -> [String] {
+    func keptData(includingUndone: Bool = false) throws(CommandError) -> [String] {
         guard try self.system.exists(self.dataDirectory) else { return [] }
         let names = try onDisk { () throws(DiskError) in try self.system.disk.list(self.dataDirectory) }
         return names.filter { $0.hasPrefix(includingUndone ? "member." : Self.keptPrefix) }.map {
@@ -74,7 +74,7 @@ package struct KubeadmHost: Sendable {
     ///   - wanted: Nil if the user has named none.
     ///   - clusterID: Reads the cluster ID of a `member` directory.
     /// - Returns: Nil if the member has that data already.
-    package func dataForUndo(to wanted: String?, clusterID: (String) -> String?) throws(CommandError) -> String? {
+    func dataForUndo(to wanted: String?, clusterID: (String) -> String?) throws(CommandError) -> String? {
         if let wanted, clusterID("\(self.dataDirectory)/member") == wanted { return nil }
         let kept = try self.keptData()
         if let chosen = kept.last(where: { wanted == nil ? kept.count == 1 : clusterID($0) == wanted }) { return chosen }
@@ -87,7 +87,7 @@ package struct KubeadmHost: Sendable {
     /// - Parameters:
     ///   - source: A `member` directory on the same file system.
     ///   - keptName: The name in the data directory that the present data gets.
-    package func replaceData(with source: String, keepingAs keptName: String, note: (String) -> Void) throws(CommandError) {
+    func replaceData(with source: String, keepingAs keptName: String, note: (String) -> Void) throws(CommandError) {
         let (member, kept) = ("\(self.dataDirectory)/member", "\(self.dataDirectory)/\(keptName)")
         guard try !self.system.exists(kept) else { throw CommandError(.unsafe, "\(kept) exists already; try again") }
         if let owner = self.etcd.owner { try self.system.run(["chown", "-R", owner, source]) }
@@ -122,7 +122,7 @@ package struct KubeadmHost: Sendable {
     /// Whether a restore has stopped etcd, and has not put its manifest back.
     func isInterrupted() throws(CommandError) -> Bool { try !self.system.exists(Self.manifest) }
 
-    package var isEtcdRunning: Bool { self.system.processes().contains(where: self.etcd.runs) }
+    var isEtcdRunning: Bool { self.system.processes().contains(where: self.etcd.runs) }
 
     private func stop(_ pods: [StaticPod], grace: Duration) throws(CommandError) {
         func running() -> [HostProcess] { self.system.processes().filter { process in pods.contains { $0.runs(process) } } }

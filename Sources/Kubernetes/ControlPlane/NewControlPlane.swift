@@ -51,11 +51,11 @@ package struct NewControlPlane: Sendable {
         }
     }
 
-    package var peerURL: String { "https://\(HostAndPort.bracketed(self.address)):2380" }
+    var peerURL: String { "https://\(HostAndPort.bracketed(self.address)):2380" }
 
     /// The stored files that are put in their place. Nothing outside of `/etc/kubernetes` is, and no static pod: whoever can
     /// write to the store can encrypt files for its recipients.
-    package var installedFiles: [String] {
+    var installedFiles: [String] {
         let keys = (Self.authorities + Self.serviceAccountKeys).map { "\(Self.pki)/\($0)" }
         return keys + self.apiServerFiles.filter { $0.hasPrefix("\(Self.root)/") && !$0.hasPrefix("\(StaticPod.directory)/") }
     }
@@ -99,7 +99,7 @@ package struct NewControlPlane: Sendable {
     ///   - configuration: Nil if the restored data has none that can be read.
     ///   - time: Names what is created.
     /// - Returns: The words of the commands that are left to run, and the directory with all stored files.
-    package func install(
+    func install(
         data source: String, configuration: KubeadmConfiguration?, time: String
     ) throws(CommandError) -> (commands: [[String]], directory: String) {
         try self.check()
@@ -124,7 +124,7 @@ package struct NewControlPlane: Sendable {
     }
 
     /// The source address of the default route, which kubeadm advertises too. No packet is sent.
-    package static func defaultAddress(on system: any HostSystem) throws(CommandError) -> String {
+    static func defaultAddress(on system: any HostSystem) throws(CommandError) -> String {
         // These addresses are reserved for documentation, so only the default route leads there.
         for destination in ["192.0.2.1", "2001:db8::1"] {
             guard let text = try? system.run(["ip", "-json", "route", "get", destination]) else { continue }

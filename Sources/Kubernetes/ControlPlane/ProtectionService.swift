@@ -15,16 +15,16 @@ package struct ProtectionService: Sendable {
     private static let confinementDropIn = "/etc/systemd/system/quorate.service.d/confinement.conf"
 
     /// A file to create or replace.
-    package struct File: Sendable, Hashable {
-        package var path: String
-        package var contents: [UInt8]
+    struct File: Sendable, Hashable {
+        var path: String
+        var contents: [UInt8]
         /// What it is, for the preview.
-        package var purpose: String
+        var purpose: String
         var isSecret: Bool
         /// True for the only copy of a key, which a rollback must keep.
         var isIrreplaceable = false
 
-        package init(_ path: String, _ contents: [UInt8], purpose: String, isSecret: Bool) {
+        init(_ path: String, _ contents: [UInt8], purpose: String, isSecret: Bool) {
             self.path = path
             self.contents = contents
             self.purpose = purpose
@@ -34,7 +34,7 @@ package struct ProtectionService: Sendable {
 
     private let system: any HostSystem
     /// The files that are missing or differ, in the order in which they are written.
-    package let changes: [File]
+    let changes: [File]
     /// The contents of those that exist, by path.
     private let originals: [String: [UInt8]]
     /// The backup stores in the default path that do not exist yet.

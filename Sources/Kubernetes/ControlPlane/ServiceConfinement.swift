@@ -1,4 +1,4 @@
-package import Backups
+internal import Backups
 internal import ClusterState
 internal import Platform
 internal import Resources
@@ -7,16 +7,16 @@ internal import Resources
 /// keeps secrets are hidden from it, except for the paths that its specs name.
 ///
 /// The usual places for backups, such as `/mnt` and `/srv`, stay visible, so a copy or a mount can be added there at any time.
-package struct ServiceConfinement: Sendable {
+struct ServiceConfinement: Sendable {
     /// A path that the service needs.
-    package struct Need: Sendable, Hashable {
+    struct Need: Sendable, Hashable {
         /// What is at the path, and how the service uses it.
-        package enum Kind: Sendable { case file, directory, writableDirectory }
+        enum Kind: Sendable { case file, directory, writableDirectory }
 
         var path: String
         var kind: Kind
 
-        package init(_ path: String, _ kind: Kind) {
+        init(_ path: String, _ kind: Kind) {
             self.path = path
             self.kind = kind
         }
@@ -64,9 +64,9 @@ package struct ServiceConfinement: Sendable {
     /// The exceptions that do not exist yet. systemd skips them, so the drop-in must change when one appears.
     private var absent: [String] = []
     /// The private directories that stay visible because of a need, a sentence each.
-    package let warnings: [String]
+    let warnings: [String]
 
-    package init(needs: [Need]) {
+    init(needs: [Need]) {
         let within = HiddenPaths.isWithin
         var (readable, writable) = (Set(Self.system), Set([ProtectionService.workingDirectory, "/run/quorate"]))
         var (emptied, secrets, warnings) = (Self.emptied, Self.secrets, [String]())
@@ -103,10 +103,10 @@ package struct ServiceConfinement: Sendable {
     /// Whether a path is visible only if it exists when the service starts.
     func needsMount(_ path: String) -> Bool { self.emptied.contains { HiddenPaths.isWithin(path, $0) } }
 
-    package var paths: HiddenPaths { HiddenPaths(hidden: self.emptied + self.secrets, visible: self.readable + self.writable) }
+    var paths: HiddenPaths { HiddenPaths(hidden: self.emptied + self.secrets, visible: self.readable + self.writable) }
 
     /// The text of the drop-in.
-    package var unit: String {
+    var unit: String {
         var lines = [
             "# Written by quorate protect from the paths in the specs. To override a setting: systemctl edit quorate",
             "[Service]", Self.restrictions, "# The mounts below replace it.", "ProtectHome=no",
@@ -121,7 +121,7 @@ package struct ServiceConfinement: Sendable {
     }
 
     /// The paths that a unit's command line, environment and `ReadWritePaths` name, which the user may have edited.
-    package static func paths(inUnit text: String) -> [String] {
+    static func paths(inUnit text: String) -> [String] {
         let settings = ["ExecStart=", "Environment=", "WorkingDirectory=", "ReadWritePaths="]
         let lines = text.replacing("\\\n", with: " ").split(separator: "\n").filter { line in
             settings.contains { line.hasPrefix($0) } && !line.hasPrefix("Environment=\"QUORATE_")

@@ -13,9 +13,9 @@ package struct KubernetesAccess: Sendable {
     /// `https://10.96.0.1:443`
     package var server: String
     /// The name that the server's certificate must have, where it is not that of the address.
-    package var serverName: String?
+    var serverName: String?
     /// Whether anybody may say that he is the server.
-    package var isUnverified = false
+    var isUnverified = false
     package var namespace: String
 
     var proxy: HTTPProxy?
@@ -24,19 +24,19 @@ package struct KubernetesAccess: Sendable {
     /// By whom the server's certificate must be signed, in PEM, read anew; nil for those whom this machine trusts.
     package var authorities: String? { self.credentials.authorities }
     /// In PEM, read anew.
-    package var clientCertificate: (certificate: String, key: String)? { self.credentials.clientCertificate }
+    var clientCertificate: (certificate: String, key: String)? { self.credentials.clientCertificate }
 
     /// What goes into the header `Authorization`, after `Bearer`. It is read anew each minute; where its file cannot be read,
     /// the last one counts.
     package func token(now: Timestamp) throws(KubernetesError) -> String? { try self.credentials.token(now: now) }
 
     /// After a 401: the next ``token(now:)`` reads it anew.
-    package func refuseToken() { self.credentials.refuse() }
+    func refuseToken() { self.credentials.refuse() }
 
     /// As the service account of this pod.
     ///
     /// - Returns: Nil where this process does not run in a pod.
-    package static func inPod(environment: [String: String], disk: any Disk) throws(KubernetesError) -> KubernetesAccess? {
+    static func inPod(environment: [String: String], disk: any Disk) throws(KubernetesError) -> KubernetesAccess? {
         guard let host = environment["KUBERNETES_SERVICE_HOST"], !host.isEmpty,
             let port = environment["KUBERNETES_SERVICE_PORT"], !port.isEmpty
         else { return nil }

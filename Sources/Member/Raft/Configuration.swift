@@ -6,7 +6,7 @@ extension RaftNode {
         /// Ticks without a word from the leader until an election, and for which a leader lives without its quorum.
         package var electionTicks = 10
         /// Ticks between two heartbeats.
-        package var heartbeatTicks = 1
+        var heartbeatTicks = 1
         /// What the jitter of the election timeout is drawn from: the same seed gives the same timeouts. Members of a
         /// cluster must differ in it.
         package var seed: UInt64
@@ -16,26 +16,26 @@ extension RaftNode {
         /// and their responses, instead of ``RaftNode/ready()`` and ``RaftNode/advance()``.
         package var asyncStorageWrites = false
         /// Bytes of entries in one message. There is always at least one entry.
-        package var maxBytesPerMessage: UInt64 = 1 << 20
+        var maxBytesPerMessage: UInt64 = 1 << 20
         /// Bytes of committed entries that are being applied at a time; 0 for `maxBytesPerMessage`.
         package var maxCommittedBytesPerReady: UInt64 = 0
         /// Bytes of data a leader takes in before they are committed; 0 for no limit.
-        package var maxUncommittedBytes: UInt64 = 0
+        var maxUncommittedBytes: UInt64 = 0
         /// Appends on their way to one follower.
-        package var maxInflightMessages = 512
+        var maxInflightMessages = 512
         /// Bytes on their way to one follower; 0 for no limit.
-        package var maxInflightBytes: UInt64 = 0
+        var maxInflightBytes: UInt64 = 0
         /// Whether a leader that has not heard from a quorum for an election timeout steps down, and a member that has heard
         /// from its leader within one does not vote for another.
-        package var checkQuorum = true
+        var checkQuorum = true
         /// Whether an election is first tried without a new term (thesis, 9.6).
         package var preVote = true
         /// How a read learns that its leader still leads.
-        package var readOnly = ReadOnly.safe
-        package var disableProposalForwarding = false
-        package var disableConfChangeValidation = false
+        var readOnly = ReadOnly.safe
+        var disableProposalForwarding = false
+        var disableConfChangeValidation = false
         /// Whether a leader that is removed or made a learner steps down.
-        package var stepDownOnRemoval = false
+        var stepDownOnRemoval = false
 
         package init(id: UInt64, seed: UInt64) {
             self.id = id
@@ -43,7 +43,7 @@ extension RaftNode {
         }
 
         /// How a read learns that its leader still leads.
-        package enum ReadOnly: Sendable, Hashable {
+        enum ReadOnly: Sendable, Hashable {
             /// A quorum answers a heartbeat sent after the read came.
             case safe
             /// The leader's lease is trusted, and with it the clocks of all members.

@@ -17,9 +17,9 @@ package import EtcdWire
 /// Ongaro, "Consensus: Bridging Theory and Practice" (2014), called the thesis here.
 package struct RaftNode {
     /// The id of the storage that appends; messages to it are to be carried out in order.
-    package static let appendStorage = UInt64.max
+    static let appendStorage = UInt64.max
     /// The id of the storage that applies.
-    package static let applyStorage = UInt64.max - 1
+    static let applyStorage = UInt64.max - 1
     /// No term and no index goes beyond: counting up from one that a stranger claims cannot overflow.
     static let highest: UInt64 = 1 << 62
 
@@ -224,7 +224,7 @@ package struct RaftNode {
     }
 
     /// Sets the timeout that is drawn from the seed otherwise, for a script that has to know it.
-    package mutating func setElectionTimeout(ticks: Int) {
+    mutating func setElectionTimeout(ticks: Int) {
         self.randomizedElectionTimeout = ticks
     }
 }

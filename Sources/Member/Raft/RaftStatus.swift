@@ -26,13 +26,13 @@ package struct RaftStatus: Sendable, Hashable {
         package var next: UInt64
         package var state: State
         package var isLearner: Bool
-        package var isPaused: Bool
+        var isPaused: Bool
         /// 0 for none.
-        package var pendingSnapshot: UInt64
+        var pendingSnapshot: UInt64
         package var isRecentlyActive: Bool
         /// Appends not yet acknowledged.
-        package var inflight: Int
-        package var inflightIsFull: Bool
+        var inflight: Int
+        var inflightIsFull: Bool
 
         /// How a leader sends to a member.
         package enum State: String, Sendable, Hashable {

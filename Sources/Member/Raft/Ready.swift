@@ -1,13 +1,13 @@
 package import EtcdWire
 
 /// Who leads, and what this member is. Not to be stored.
-package struct SoftState: Sendable, Hashable {
-    package var leader: UInt64 = 0
-    package var role = RaftStatus.Role.follower
+struct SoftState: Sendable, Hashable {
+    var leader: UInt64 = 0
+    var role = RaftStatus.Role.follower
 
-    package init() {}
+    init() {}
 
-    package init(leader: UInt64, role: RaftStatus.Role) {
+    init(leader: UInt64, role: RaftStatus.Role) {
         self.leader = leader
         self.role = role
     }
@@ -25,7 +25,7 @@ package struct SoftState: Sendable, Hashable {
 /// is sent to its member, or handed to ``RaftNode/deliver(_:)`` if that is this one.
 package struct Ready: Sendable {
     /// Nil when it is as before.
-    package var softState: SoftState?
+    var softState: SoftState?
     /// To be stored; nil when it is as before.
     package var hardState: HardState?
     package var readStates: [ReadState] = []
@@ -33,11 +33,11 @@ package struct Ready: Sendable {
     package var entries: ArraySlice<RaftEntry> = []
     /// To be stored, and taken as the state, before anything else.
     package var snapshot: RaftSnapshot?
-    package var committedEntries: ArraySlice<RaftEntry> = []
+    var committedEntries: ArraySlice<RaftEntry> = []
     package var messages: [RaftMessage] = []
-    package var messagesAfterAppend: [RaftMessage] = []
+    var messagesAfterAppend: [RaftMessage] = []
     /// Whether what is stored must be durable before anything rests on it. A commit index alone need not be.
-    package var mustSync = false
+    var mustSync = false
     /// What to store, with asynchronous writes: `entries`, `snapshot`, and, unless its term is 0, a hard state.
     package var storageAppend: RaftMessage?
     /// What to apply, with asynchronous writes: `entries`.
@@ -96,7 +96,7 @@ extension RaftNode {
     }
 
     /// Says that everything of the last ``ready()`` has been done.
-    package mutating func advance() {
+    mutating func advance() {
         precondition(self.awaitsAdvance, "advance() without ready(), or with asynchronous writes")
         self.awaitsAdvance = false
         var steps: [RaftMessage] = []

@@ -60,7 +60,7 @@ extension BoltBackend {
 
 extension StoreError {
     /// The database goes on as it was.
-    package static func notDefragmented(_ why: some CustomStringConvertible) -> StoreError {
+    static func notDefragmented(_ why: some CustomStringConvertible) -> StoreError {
         StoreError(code: 14, message: "the database was not defragmented, and goes on as it was: \(why)")
     }
 }

@@ -1,6 +1,6 @@
 internal import EtcdFiles
 internal import EtcdWire
-package import Platform
+internal import Platform
 
 /// The rows of a long range, where they lie.
 struct RangeRows: Sendable {

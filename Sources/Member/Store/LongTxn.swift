@@ -1,6 +1,6 @@
 package import EtcdFiles
 package import EtcdWire
-package import Platform
+internal import Platform
 
 /// The response to a transaction whose long ranges any thread can read from a snapshot of the database; see ``LongRange``.
 package struct LongTxn: Sendable {

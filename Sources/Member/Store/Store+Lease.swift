@@ -164,7 +164,7 @@ extension Store {
     }
 
     /// When the next lease expires.
-    package var nextLeaseDeadline: Duration? {
+    var nextLeaseDeadline: Duration? {
         self.deadlines.first.map { .nanoseconds($0.key.nanoseconds) }
     }
 

@@ -11,11 +11,11 @@ package struct TxnRules: OptionSet, Sendable, Hashable {
     package init(rawValue: UInt8) { self.rawValue = rawValue }
 
     /// The operations of a nested transaction need permissions (CVE-2026-33343).
-    package static let nestedPermissions = TxnRules(rawValue: 1)
+    static let nestedPermissions = TxnRules(rawValue: 1)
     /// A put in a transaction needs read permission for `prev_kv`, and write permission for the keys of its lease.
-    package static let putOptionPermissions = TxnRules(rawValue: 2)
+    static let putOptionPermissions = TxnRules(rawValue: 2)
     /// The NOSPACE alarm rejects puts in nested transactions too.
-    package static let nestedPutsNeedSpace = TxnRules(rawValue: 4)
+    static let nestedPutsNeedSpace = TxnRules(rawValue: 4)
     /// The rules of the newest releases.
     package static let current: TxnRules = [.nestedPermissions, .putOptionPermissions, .nestedPutsNeedSpace]
 

@@ -17,7 +17,7 @@ package struct DrillReport: Sendable, Hashable {
     package var duration: Duration
     package var steps: [DrillStepReport] = []
     package var load = LoadSeries()
-    package var marks: [DrillMark] = []
+    var marks: [DrillMark] = []
     package var members: [MemberTimeline] = []
     package var decisions: [DrillDecision] = []
     /// Acknowledged writes that are not there, in the order in which they were acknowledged.
@@ -86,9 +86,9 @@ package struct DrillStepReport: Sendable, Hashable {
     package var after = SlowestResponses()
     package var lostWrites = 0
     /// Events that a watch did not deliver.
-    package var missedEvents = 0
+    var missedEvents = 0
     /// Answers with a revision lower than one that had been answered before.
-    package var revisionsBack = 0
+    var revisionsBack = 0
     package var objectives: [ObjectiveResult] = []
 
     package init(scenario: DrillScenario, summary: String, start: Duration, end: Duration, recovery: Duration?) {
@@ -140,8 +140,8 @@ package struct LoadSeries: Sendable, Hashable {
     /// How many failed or timed out.
     package var failures: [Int] = []
     /// The slowest of those answered in each; zero where there was none.
-    package var slowestWrites: [Duration] = []
-    package var slowestReads: [Duration] = []
+    var slowestWrites: [Duration] = []
+    var slowestReads: [Duration] = []
 
     package init() {}
 }

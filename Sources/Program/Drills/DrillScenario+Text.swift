@@ -35,5 +35,5 @@ extension DrillScenario {
     }
 
     /// Whether writes are refused for as long as the cluster recovers.
-    package var refusesWrites: Bool { [.memberLoss, .quorumLoss, .restore, .fullDisk, .promotion].contains(self) }
+    var refusesWrites: Bool { [.memberLoss, .quorumLoss, .restore, .fullDisk, .promotion].contains(self) }
 }

@@ -13,9 +13,9 @@ package struct ClusterSimulation {
         /// What was promised and not kept; empty when all is well.
         package var violations: [String] = []
         /// The same for the same seed, whatever the machine.
-        package var trace: UInt64 = 0
+        var trace: UInt64 = 0
         /// What the controller did and wrote, and how much of that met a fault.
-        package var effects = 0
+        var effects = 0
         package var faults = 0
         package var crashes = 0
         /// Of clients, acknowledged.

@@ -33,7 +33,7 @@ package struct FaultSweep: Sendable {
     }
 
     /// Every effect of every scenario under every fault, scenarios beside each other.
-    package static func everything() async -> Outcome { await self.run(Scenario.all) { _, _ in } }
+    static func everything() async -> Outcome { await self.run(Scenario.all) { _, _ in } }
 
     /// - Parameter progress: Called when a scenario has finished, which takes minutes.
     package static func run(

@@ -3,15 +3,15 @@ package import Controller
 internal import Logging
 internal import Platform
 package import Resources
-package import StateStore
+internal import StateStore
 
 /// One run of the real controller in a simulated world: turns are taken in virtual time, and a controller that died is
 /// begun anew with nothing but what is in the store and in the world.
 package struct Runner {
-    package let world: World
+    let world: World
     package let clock: VirtualClock
     /// The store as a user reaches it: without faults.
-    package let objects: ObjectStore
+    let objects: ObjectStore
     private var reconciler: ClusterReconciler
     private var jobs = SimulatedJobs()
     /// The kinds of background jobs that make no progress, as on a backup store that hangs.

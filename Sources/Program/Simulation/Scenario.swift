@@ -38,9 +38,9 @@ package struct Scenario: Sendable, CustomStringConvertible {
     package var spec: EtcdClusterSpec
     package var steps: [Step]
     /// How many members the running cluster has that this one adopts when it is made; 0 for none.
-    package var adopted = 0
+    var adopted = 0
     /// Whether one of those is cut off from the others after the first new member joined.
-    package var losesContact = false
+    var losesContact = false
 
     package var description: String { self.name }
 
@@ -103,12 +103,12 @@ package struct RunResult: Sendable, Hashable {
     package var end: [String]
     /// Invariants that did not hold, and steps that never ended.
     package var violations: [String]
-    package var effects: Int
+    var effects: Int
     package var crashes: Int
-    package var trace: [String]
+    var trace: [String]
     /// Writes to the store, and the most probes of one member, over the turns after all was over.
-    package var steadyWrites: Int
-    package var steadyProbes: Int
+    var steadyWrites: Int
+    var steadyProbes: Int
     /// A hash of all that members did, in its order.
     package var members: UInt64
     /// How long it took by its own clocks.

@@ -1,13 +1,13 @@
-package import EtcdWire
+internal import EtcdWire
 internal import Store
 
 /// The controller's store in the simulation: the real state machine, with each write an effect that may meet a fault.
-package struct SimulatedStore: KeyValueClient, WatchClient, LeaseClient {
+struct SimulatedStore: KeyValueClient, WatchClient, LeaseClient {
     let world: World
     /// Whether writes count as effects: a user's do not.
     let isFaulty: Bool
 
-    package init(_ world: World, isFaulty: Bool = true) {
+    init(_ world: World, isFaulty: Bool = true) {
         self.world = world
         self.isFaulty = isFaulty
     }
@@ -38,7 +38,7 @@ package struct SimulatedStore: KeyValueClient, WatchClient, LeaseClient {
         return try result.get()
     }
 
-    package func range(_ request: RangeRequest) async throws(EtcdError) -> RangeResponse {
+    func range(_ request: RangeRequest) async throws(EtcdError) -> RangeResponse {
         let isFaulty = self.isFaulty
         let result: Result<RangeResponse, EtcdError> = self.world.with { state in
             if isFaulty, state.isCrashed { return .failure(EtcdError(.unavailable, "no reply")) }
@@ -51,7 +51,7 @@ package struct SimulatedStore: KeyValueClient, WatchClient, LeaseClient {
         return try result.get()
     }
 
-    package func txn(_ request: TxnRequest) async throws(EtcdError) -> TxnResponse {
+    func txn(_ request: TxnRequest) async throws(EtcdError) -> TxnResponse {
         guard case .txn(let response) = try await self.apply(.txn(request), "txn \(Self.key(of: request))") else {
             throw EtcdError(.internal, "unexpected response")
         }
@@ -69,34 +69,34 @@ package struct SimulatedStore: KeyValueClient, WatchClient, LeaseClient {
         return ""
     }
 
-    package func put(_ request: PutRequest) async throws(EtcdError) -> PutResponse {
+    func put(_ request: PutRequest) async throws(EtcdError) -> PutResponse {
         guard case .put(let response) = try await self.apply(.put(request), "put") else {
             throw EtcdError(.internal, "unexpected response")
         }
         return response
     }
 
-    package func deleteRange(_ request: DeleteRangeRequest) async throws(EtcdError) -> DeleteRangeResponse {
+    func deleteRange(_ request: DeleteRangeRequest) async throws(EtcdError) -> DeleteRangeResponse {
         guard case .deleteRange(let response) = try await self.apply(.deleteRange(request), "delete") else {
             throw EtcdError(.internal, "unexpected response")
         }
         return response
     }
 
-    package func compact(_ request: CompactionRequest) async throws(EtcdError) -> CompactionResponse {
+    func compact(_ request: CompactionRequest) async throws(EtcdError) -> CompactionResponse {
         guard case .compaction(let response) = try await self.apply(.compaction(request), "compact", counts: false) else {
             throw EtcdError(.internal, "unexpected response")
         }
         return response
     }
 
-    package func watch(
+    func watch(
         _ request: WatchCreateRequest, onResponse: @escaping @Sendable (WatchResponse) async -> Void
     ) async throws(EtcdError) {
         throw EtcdError(.unimplemented, "the simulation asks for every turn itself")
     }
 
-    package func leaseGrant(_ request: LeaseGrantRequest) async throws(EtcdError) -> LeaseGrantResponse {
+    func leaseGrant(_ request: LeaseGrantRequest) async throws(EtcdError) -> LeaseGrantResponse {
         var request = request
         if request.id == 0 { request.id = Int64(self.world.with { $0.entries }) + 1 }
         guard case .leaseGrant(let response) = try await self.apply(.leaseGrant(request), "lease", counts: false) else {
@@ -105,18 +105,18 @@ package struct SimulatedStore: KeyValueClient, WatchClient, LeaseClient {
         return response
     }
 
-    package func leaseRevoke(_ request: LeaseRevokeRequest) async throws(EtcdError) -> LeaseRevokeResponse {
+    func leaseRevoke(_ request: LeaseRevokeRequest) async throws(EtcdError) -> LeaseRevokeResponse {
         guard case .leaseRevoke(let response) = try await self.apply(.leaseRevoke(request), "revoke", counts: false) else {
             throw EtcdError(.internal, "unexpected response")
         }
         return response
     }
 
-    package func leaseKeepAlive(_ request: LeaseKeepAliveRequest) async throws(EtcdError) -> LeaseKeepAliveResponse {
+    func leaseKeepAlive(_ request: LeaseKeepAliveRequest) async throws(EtcdError) -> LeaseKeepAliveResponse {
         throw EtcdError(.unimplemented, "there is one controller")
     }
 
-    package func leaseTimeToLive(_ request: LeaseTimeToLiveRequest) async throws(EtcdError) -> LeaseTimeToLiveResponse {
+    func leaseTimeToLive(_ request: LeaseTimeToLiveRequest) async throws(EtcdError) -> LeaseTimeToLiveResponse {
         throw EtcdError(.unimplemented, "there is one controller")
     }
 }

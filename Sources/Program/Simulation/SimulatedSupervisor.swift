@@ -1,13 +1,13 @@
 internal import Backups
 internal import ClusterState
-package import Controller
+internal import Controller
 internal import Resources
 internal import StateStore
 internal import WALArchive
 
 extension SupervisorTable {
     /// The supervisors of one life of a simulated controller.
-    package static func simulated(in world: World) async -> SupervisorTable {
+    static func simulated(in world: World) async -> SupervisorTable {
         let machine = world.machine
         let disk = await machine.disk
         return LiveSupervisors(

@@ -18,7 +18,7 @@ package final class VirtualClock: WallClock {
         self.elapsed.withLock { $0 }
     }
 
-    package func advance(by duration: Duration) {
+    func advance(by duration: Duration) {
         self.elapsed.withLock { $0 += duration }
     }
 

@@ -3,7 +3,7 @@ internal import Synchronization
 
 /// Everything outside the controller: the machine with the members, and the store that holds the controller's objects. One
 /// effect after another passes through here, is counted, and meets the fault that the plan has for it.
-package final class World: Sendable {
+final class World: Sendable {
     struct State: ~Copyable {
         var store = Store.inMemory()
         var entries: UInt64 = 0
@@ -20,11 +20,11 @@ package final class World: Sendable {
         var mayLackQuorum = false
     }
 
-    package let clock: VirtualClock
+    let clock: VirtualClock
     let machine: Machine
     private let state: Mutex<State>
 
-    package init(clock: VirtualClock, plan: FaultPlan = FaultPlan(), machine: MachineOptions = MachineOptions()) {
+    init(clock: VirtualClock, plan: FaultPlan = FaultPlan(), machine: MachineOptions = MachineOptions()) {
         self.clock = clock
         self.machine = Machine(machine, clock: clock)
         self.state = Mutex(State(plan: plan))
@@ -34,23 +34,23 @@ package final class World: Sendable {
         try self.state.withLock { try body(&$0) }
     }
 
-    package var effects: Int { self.with { $0.effects } }
-    package var storeWrites: Int { self.with { $0.storeWrites } }
-    package var trace: [String] { self.with { $0.trace } }
-    package var isCrashed: Bool { self.with { $0.isCrashed } }
-    package var violations: [String] {
+    var effects: Int { self.with { $0.effects } }
+    var storeWrites: Int { self.with { $0.storeWrites } }
+    var trace: [String] { self.with { $0.trace } }
+    var isCrashed: Bool { self.with { $0.isCrashed } }
+    var violations: [String] {
         get async { await self.with { $0.violations } + self.machine.violations }
     }
 
     /// How the cluster stands.
-    package var standing: ClusterStanding {
+    var standing: ClusterStanding {
         get async { await self.machine.standing }
     }
 
-    package func revive() { self.with { $0.isCrashed = false } }
+    func revive() { self.with { $0.isCrashed = false } }
 
     /// The most probes one member got, and forgets them.
-    package func takeProbes() -> Int {
+    func takeProbes() -> Int {
         self.with { state in
             defer { state.probes = [:] }
             return state.probes.values.max() ?? 0

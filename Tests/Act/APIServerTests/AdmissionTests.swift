@@ -1,4 +1,4 @@
-import APIServer
+@testable import APIServer
 import ClusterState
 internal import Platform
 import Resources

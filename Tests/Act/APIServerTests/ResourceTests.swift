@@ -1,4 +1,4 @@
-import APIServer
+@testable import APIServer
 import ClusterState
 import NIOHTTP1
 import Platform

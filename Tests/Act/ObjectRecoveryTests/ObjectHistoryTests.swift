@@ -1,6 +1,6 @@
 import EtcdWire
 import KubernetesStorage
-import ObjectRecovery
+@testable import ObjectRecovery
 import Platform
 import Recovery
 import StateStore

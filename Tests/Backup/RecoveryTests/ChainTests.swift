@@ -2,7 +2,7 @@ import Backups
 import EtcdWire
 import Mutations
 import Platform
-import Recovery
+@testable import Recovery
 import Testing
 import WALArchive
 

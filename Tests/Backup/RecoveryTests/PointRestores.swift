@@ -1,7 +1,7 @@
 import Backups
 import Glibc
 import Platform
-import Recovery
+@testable import Recovery
 import TestSupport
 import Testing
 

@@ -2,7 +2,7 @@ import EtcdFiles
 import EtcdWire
 import Mutations
 import Platform
-import Recovery
+@testable import Recovery
 import Testing
 
 /// Data of etcd 3.6 and 3.7, by the rows and entries that their sources write.

@@ -1,7 +1,7 @@
 import Backups
 import Mutations
 import Platform
-import Recovery
+@testable import Recovery
 import TestSupport
 import Testing
 

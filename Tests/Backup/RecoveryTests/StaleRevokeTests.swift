@@ -1,7 +1,7 @@
 import EtcdFiles
 import EtcdWire
 import Platform
-import Recovery
+@testable import Recovery
 import Store
 import TestSupport
 import Testing

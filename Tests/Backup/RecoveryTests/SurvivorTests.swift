@@ -2,7 +2,7 @@ import EtcdFiles
 import EtcdWire
 import Mutations
 import Platform
-import Recovery
+@testable import Recovery
 import Store
 import Testing
 

@@ -1,4 +1,4 @@
-import EtcdWire
+@testable import EtcdWire
 import Platform
 
 /// Makes messages of any type, without knowing their fields: it offers the decoder one random field after another, and

@@ -1,4 +1,4 @@
-import EtcdWire
+@testable import EtcdWire
 import Testing
 
 @Suite struct ProtoReaderTests {

@@ -1,4 +1,4 @@
-import EtcdWire
+@testable import EtcdWire
 import Testing
 
 /// Messages between members: bytes that etcd sent, and bytes as its format has them.

@@ -1,4 +1,4 @@
-import HTTPServer
+@testable import HTTPServer
 import NIOCore
 import NIOHTTP1
 import NIOPosix

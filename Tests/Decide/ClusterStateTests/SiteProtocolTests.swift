@@ -1,4 +1,4 @@
-import ClusterState
+@testable import ClusterState
 import Resources
 import TestSupport
 import Testing

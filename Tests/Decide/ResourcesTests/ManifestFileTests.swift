@@ -1,6 +1,6 @@
 internal import Glibc
 import Platform
-import Resources
+@testable import Resources
 import Testing
 
 /// The files beside the sources say what the sources say.

@@ -1,5 +1,5 @@
 internal import Backups
-internal import ControlPlane
+@testable internal import ControlPlane
 internal import FakeBackupStore
 internal import Network
 internal import Platform

@@ -1,6 +1,6 @@
 internal import Backups
 internal import Codecs
-internal import ControlPlane
+@testable internal import ControlPlane
 internal import FakeBackupStore
 internal import Platform
 internal import Resources

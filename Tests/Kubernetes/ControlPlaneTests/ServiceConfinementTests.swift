@@ -1,5 +1,5 @@
 internal import Backups
-internal import ControlPlane
+@testable internal import ControlPlane
 internal import Testing
 
 @Suite("The sandbox of the service")

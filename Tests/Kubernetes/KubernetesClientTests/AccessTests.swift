@@ -1,4 +1,4 @@
-import KubernetesClient
+@testable import KubernetesClient
 import Platform
 import Testing
 

@@ -1,5 +1,5 @@
 import EtcdWire
-import Raft
+@testable import Raft
 import Testing
 
 /// What a single member does with limits, storage and messages that cannot be.

@@ -1,5 +1,5 @@
 import EtcdWire
-import Raft
+@testable import Raft
 
 /// Members of a cluster that do what a script says and nothing else, and a trace of what they did.
 final class ScenarioWorld {

@@ -1,6 +1,6 @@
 import EtcdWire
 import Glibc
-import Raft
+@testable import Raft
 import Testing
 
 /// Proposals a second of processor time through the state machine alone, printed where `QUORATE_RAFT_SPEED` is set. Of use

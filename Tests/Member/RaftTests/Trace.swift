@@ -1,5 +1,5 @@
 import EtcdWire
-import Raft
+@testable import Raft
 
 /// How the traces of scenarios word things. A place in the log is written `term.index`.
 enum Trace {

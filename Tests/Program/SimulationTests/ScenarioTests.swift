@@ -1,4 +1,4 @@
-import Simulation
+@testable import Simulation
 import TestSupport
 import Testing
 

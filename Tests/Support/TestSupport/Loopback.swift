@@ -1,4 +1,4 @@
-internal import Glibc
+package import Glibc
 
 /// Ports and plain HTTP on 127.0.0.1.
 package enum Loopback {
@@ -57,7 +57,11 @@ package enum Loopback {
         return words.count > 1 ? Int(words[1]) : nil
     }
 
-    fileprivate static func address(port: Int) -> sockaddr_in {
+    /// A module that also imports SwiftNIO may see the fields of `sockaddr_in` as that library's, so it uses this function
+    /// and ``address(port:)``.
+    package static func port(of address: sockaddr_in) -> Int { Int(UInt16(bigEndian: address.sin_port)) }
+
+    package static func address(port: Int) -> sockaddr_in {
         var address = sockaddr_in()
         address.sin_family = sa_family_t(AF_INET)
         address.sin_port = UInt16(port).bigEndian
@@ -89,7 +93,7 @@ package final class DeadPort: Sendable {
                 unsafe bind(socket, pointer, length) == 0 ? unsafe getsockname(socket, pointer, &length) : -1
             }
         }
-        self.port = Int(UInt16(bigEndian: address.sin_port))
+        self.port = Loopback.port(of: address)
         guard result == 0 else { throw TestSupportError("bind: errno \(errno)") }
     }
 

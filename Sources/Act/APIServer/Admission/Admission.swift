@@ -39,7 +39,7 @@ package enum Admission {
     ///
     /// - Parameter existing: The stored resource, nil when there is none.
     /// - Returns: The resource to store; equal to `existing` when there is nothing to change.
-    package static func apply<Object: AdmittedResource>(
+    static func apply<Object: AdmittedResource>(
         existing: Object?, desired: Object, now: Timestamp, uid: @autoclosure () -> String
     ) throws(AdmissionError) -> Object {
         guard let existing else { return self.create(desired, now: now, uid: uid()) }
@@ -118,7 +118,7 @@ package enum Admission {
     }
 
     /// Replaces the status alone.
-    package static func replaceStatus<Object: AdmittedResource>(
+    static func replaceStatus<Object: AdmittedResource>(
         _ existing: Object, with desired: Object
     ) throws(AdmissionError) -> Object {
         try self.checkPreconditions(desired.metadata, against: existing.metadata)

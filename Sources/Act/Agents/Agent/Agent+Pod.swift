@@ -10,7 +10,7 @@ extension Agent {
         package var identity: AgentIdentity
         /// Where the agent and its member listen. ``Configuration/host`` is the name at which they are reached.
         package var listenAddresses: ListenAddresses
-        package var probePort = 7303
+        var probePort = 7303
         /// Whether it is there to have files read, and runs no member: one that is none any more must not come back.
         package var onlyReads = false
         /// The cluster of its member. A volume may have data of others: of those that had it before. Nil where that is not

@@ -6,7 +6,7 @@ package import Runtimes
 /// Who an agent is: the files that it got when its machine joined. They are in the agent's directory.
 package struct AgentIdentity: Sendable {
     /// The common name of the certificate that controllers show agents. No agent's has it.
-    package static let controllerName = "quorate-controller"
+    static let controllerName = "quorate-controller"
 
     private let directory: String
 

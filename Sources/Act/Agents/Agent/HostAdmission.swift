@@ -3,7 +3,7 @@ package import StateStore
 
 /// Which machine an ``EtcdHost`` is about: the id that its agent made for its directory. A name and an address may pass to
 /// another machine.
-package let machineAnnotation = "quorate.dev/machine"
+let machineAnnotation = "quorate.dev/machine"
 
 /// What becomes of a machine that wants to join under a name.
 ///

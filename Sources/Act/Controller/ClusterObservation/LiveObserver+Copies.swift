@@ -1,16 +1,16 @@
 internal import Backups
 package import ClusterState
 package import Resources
-package import Workers
+internal import Workers
 
 /// What plans and backup reports read beyond an observation.
 package struct BackupLister: Sendable {
     package let copies: @Sendable (EtcdCluster, _ findsRecipients: Bool) async -> [CopyObservation]
-    package let archiveListings: @Sendable (EtcdCluster) -> ArchiveListings?
+    let archiveListings: @Sendable (EtcdCluster) -> ArchiveListings?
     /// Nil if there is no disk to read other stores from.
-    package let orphanFinder: @Sendable (EtcdCluster) -> OrphanFinder?
+    let orphanFinder: @Sendable (EtcdCluster) -> OrphanFinder?
     /// For a caller that lists the WAL archives itself. A week's archive takes about a hundred requests.
-    package let observerWithoutArchives: any ClusterObserver
+    let observerWithoutArchives: any ClusterObserver
 }
 
 extension LiveObserver {

@@ -3,7 +3,7 @@ package import ClusterState
 internal import EtcdWire
 internal import Platform
 package import Resources
-package import Runtimes
+internal import Runtimes
 internal import StateStore
 internal import WALArchive
 internal import Workers
@@ -32,7 +32,7 @@ extension LiveObserver {
         let result: Result<[MemberProcess], RuntimeError>
     }
 
-    package func listProcesses(
+    func listProcesses(
         of cluster: EtcdCluster, _ paths: ClusterPaths,
         with list: (RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess]
     ) async -> ProcessListing {

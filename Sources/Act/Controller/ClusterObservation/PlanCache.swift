@@ -7,7 +7,7 @@ package import Workers
 /// spec, and must not change what the next turn sees.
 package struct PlanCache: Sendable {
     /// Nil if there is no disk to read WAL archives from.
-    package let archiveListings: ArchiveListings?
+    let archiveListings: ArchiveListings?
     let workers: WorkerGroup
     let credentials = ClusterCredentials()
     private let buckets: RemoteListings

@@ -23,7 +23,7 @@ package final class ClusterController: Sendable {
     /// How many clusters are reconciled at once, not counting slow turns.
     package static let defaultWorkers = 8
     /// A turn that takes this long is waiting for a member, an agent or a store, and gives its worker to another cluster.
-    package static let slowTurn = Duration.milliseconds(250)
+    static let slowTurn = Duration.milliseconds(250)
 
     /// - Parameters:
     ///   - baseDirectory: See ``ClusterReconciler``.

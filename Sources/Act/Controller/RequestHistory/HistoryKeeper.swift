@@ -1,11 +1,11 @@
-package import Logging
-package import Platform
-package import Resources
-package import StateStore
+internal import Logging
+internal import Platform
+internal import Resources
+internal import StateStore
 
 /// Removes the objects of orders and drills that are no longer kept, while the controller leads. It works from the informers'
 /// copies, so it reads nothing while there is nothing to do; each write compares the revision that was seen.
-package struct HistoryKeeper: Sendable {
+struct HistoryKeeper: Sendable {
     let objects: ObjectStore
     let clock: any WallClock
     let log: Logger
@@ -14,14 +14,8 @@ package struct HistoryKeeper: Sendable {
     /// Writes at one look. What is left over has time until the next.
     static let batch = 100
 
-    package init(objects: ObjectStore, clock: any WallClock, log: Logger) {
-        self.objects = objects
-        self.clock = clock
-        self.log = log
-    }
-
     /// Runs until the task is cancelled.
-    package func run(
+    func run(
         _ clusters: Informer<EtcdCluster>, _ snapshots: Informer<EtcdSnapshot>, _ restores: Informer<EtcdRestore>
     ) async {
         let drills = Informer<EtcdDrill>(

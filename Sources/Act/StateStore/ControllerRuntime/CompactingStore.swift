@@ -39,11 +39,11 @@ package final class CompactingStore: Sendable {
         /// How often old history is dropped.
         package var interval: Duration = .seconds(30)
         /// How often the store's alarms are read.
-        package var lookInterval: Duration = .seconds(10)
+        var lookInterval: Duration = .seconds(10)
         /// The delay after the first failed attempt to free space. It doubles up to ten minutes.
-        package var winPause: Duration = .seconds(30)
+        var winPause: Duration = .seconds(30)
         /// A member's file is rewritten when it is so large, and half of it is free.
-        package var wastedBytes: Int64 = 64 << 20
+        var wastedBytes: Int64 = 64 << 20
 
         package init() {}
     }

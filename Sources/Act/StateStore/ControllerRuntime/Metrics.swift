@@ -16,7 +16,7 @@ package final class MetricsRegistry: Sendable {
     package init() {}
 
     /// A number that only rises. By convention its name ends in `_total`.
-    package func counter(_ name: String, _ help: String, labels: [String] = []) -> Counter {
+    func counter(_ name: String, _ help: String, labels: [String] = []) -> Counter {
         Counter(family: self.family(Metric(name, .counter, labels: labels, help)))
     }
 
@@ -71,7 +71,7 @@ package struct Counter: Sendable {
     let family: MetricFamily
 
     /// - Parameter labels: The values of the metric's labels, in their order.
-    package func increment(_ labels: String..., by amount: Double = 1) {
+    func increment(_ labels: String..., by amount: Double = 1) {
         self.family.update(labels) { $0.value += max(0, amount) }
     }
 }

@@ -30,7 +30,7 @@ package final class WorkQueue: Sendable {
     /// Keys that wait for their turn.
     package var depth: Int { self.state.withLock { $0.queue.depth } }
 
-    package var runningCount: Int { self.state.withLock { $0.queue.runningCount } }
+    var runningCount: Int { self.state.withLock { $0.queue.runningCount } }
 
     /// How often in a row the key's processing failed.
     package func failures(of key: String) -> Int { self.state.withLock { $0.queue.failures(of: key) } }

@@ -63,7 +63,7 @@ package struct WorkQueueState: Sendable {
     /// Keys that are ready and wait for their turn.
     package var depth: Int { self.ready.count - self.head + self.slowReady.count }
 
-    package var runningCount: Int { self.running.count }
+    var runningCount: Int { self.running.count }
 
     /// When the next alarm goes off, or a slow run frees its worker for a key that is ready.
     package var nextAlarm: Duration? {

@@ -6,7 +6,7 @@ internal import Runtimes
 
 extension ClusterPaths {
     /// Moves a bucket's spool from where earlier versions had it. No archiver may be using it. Blocks.
-    package func migrateSpool(on disk: any Disk) throws(DiskError) {
+    func migrateSpool(on disk: any Disk) throws(DiskError) {
         guard let former = self.formerSpool, try Self.isSpool(former, disk), try disk.stat(self.spool) == nil else { return }
         try disk.makeDirectory(self.backupDirectory)
         try disk.rename("\(former)/archive", to: self.spool)
@@ -37,7 +37,7 @@ extension ClusterPaths {
 
 extension ClusterPaths {
     /// Where the cluster's WAL archives are read. If there is a spool, it has the newest entries.
-    package var archiveRoots: [String] { self.spool == self.archives ? [self.archives] : [self.archives, self.spool] }
+    var archiveRoots: [String] { self.spool == self.archives ? [self.archives] : [self.archives, self.spool] }
 
     /// Snapshots with the archives of their clusters. A store may be shared, so other archives are not read.
     /// - Parameter current: The id of the cluster that runs or was lost; nil or empty if there is none.

@@ -95,7 +95,7 @@ package final class RemoteListings: Sendable {
 
     /// A bucket's last listing, if it is recent, shows no problem, and its owner has changed only as during a restore. Listing
     /// again after each of those changes would prolong the outage.
-    package func listingBeforeRestore(of location: BackupLocation, for owner: SnapshotOwner) -> Listing? {
+    func listingBeforeRestore(of location: BackupLocation, for owner: SnapshotOwner) -> Listing? {
         guard location.isInBucket, let store = self.stores.withLock({ $0[location.path] }) else { return nil }
         let state = store.task.state
         guard state.running == nil, let (run, response) = state.last, response.error == nil, let listed = response.listed,

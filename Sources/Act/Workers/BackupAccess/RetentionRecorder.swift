@@ -1,11 +1,11 @@
-package import Backups
+internal import Backups
 internal import ClusterState
 internal import Platform
 internal import Resources
 internal import Synchronization
 
 /// Keeps the ``RetentionRecord`` of backup stores up to date. Only this starts a grace period, or ends one by time or approval.
-package final class RetentionRecorder: Sendable {
+final class RetentionRecorder: Sendable {
     /// A step of the clock that is smaller than this does not move a recorded deadline.
     private static let tolerance = Duration.seconds(60)
 
@@ -21,7 +21,7 @@ package final class RetentionRecorder: Sendable {
     /// Writes the record if it has changed. A write that fails is tried again with the next listing, and everything stays
     /// until then.
     /// - Returns: The listing, with the record that the store now has.
-    package func update(
+    func update(
         _ listing: SnapshotListing, in store: any SnapshotStore, for owner: SnapshotOwner
     ) async -> SnapshotListing {
         guard !Task.isCancelled, owner.claimsStore, listing.conflict == nil, let policy = owner.retentionPolicy,

@@ -53,7 +53,7 @@ package struct StoreAccess: Sendable {
     package let workers: WorkerGroup
     package let listings: RemoteListings
     package let archiveListings: ArchiveListings
-    package let retentionRecorder: RetentionRecorder
+    let retentionRecorder: RetentionRecorder
     package let orphans: OrphanFinder
     /// Has every cluster that uses a store list it again.
     package let noteChange: @Sendable (BackupLocation) -> Void
@@ -87,7 +87,7 @@ package struct StoreAccess: Sendable {
     package var clock: any WallClock { self.workers.clock }
 
     /// From this call on, the cluster's directory stores are neither created nor taken for empty while they are not there.
-    package func expectStores(of cluster: EtcdCluster, _ paths: ClusterPaths) {
+    func expectStores(of cluster: EtcdCluster, _ paths: ClusterPaths) {
         self.directories.set(paths.expectedDirectories(of: cluster, mounts: self.mounts))
     }
 
@@ -112,7 +112,7 @@ package struct StoreAccess: Sendable {
     }
 
     /// The limits for writes to a cluster's replica directory, which counts against the quota from this call on.
-    package func replicaReserve(for paths: ClusterPaths) -> FreeSpaceReserve {
+    func replicaReserve(for paths: ClusterPaths) -> FreeSpaceReserve {
         var reserve = FreeSpaceReserve.standard
         if let account = self.quota?.account(for: .replica, in: paths.replicaDirectory, of: paths.cluster.namespace) {
             reserve.quota = { account.shortage(writing: $0) }
@@ -216,7 +216,7 @@ package struct StoreAccess: Sendable {
     }
 
     /// Nil for a plain file in a directory, which is read back once it is written.
-    package func streaming(ofSnapshot name: String, _ places: ClusterPaths) -> SnapshotStreaming? {
+    func streaming(ofSnapshot name: String, _ places: ClusterPaths) -> SnapshotStreaming? {
         guard places.backups.isInBucket || !places.encoding.isPlain else { return nil }
         let scanner = StreamingInspector(name: name, scratch: places.cluster.dataDirectory, disk: self.disk)
         return SnapshotStreaming(encoding: places.encoding, scanner: scanner)

@@ -2,7 +2,7 @@ package import Backups
 package import ClusterState
 package import EtcdWire
 internal import Platform
-package import Resources
+internal import Resources
 
 /// Calls members through etcd's API, with the credentials that each accepts.
 package struct MemberClient: Sendable {
@@ -63,7 +63,7 @@ package struct MemberClient: Sendable {
     }
 
     /// A member's `HashKV`, to verify backups with; nil if none is needed, the scan would pause the member, or it fails.
-    package func memberHash(at revision: Int64, _ endpoint: String, of cluster: EtcdCluster) async -> MemberHash? {
+    func memberHash(at revision: Int64, _ endpoint: String, of cluster: EtcdCluster) async -> MemberHash? {
         guard ClusterPaths(cluster).comparesKeys else { return nil }
         let connection = self.connect([endpoint], timeout: .seconds(60))
         let isNative = cluster.status.members.contains { $0.endpoint == endpoint && $0.engine == EngineType.native.rawValue }

@@ -1,14 +1,14 @@
-package import Backups
-package import Platform
+internal import Backups
+internal import Platform
 internal import Recovery
 
 /// A snapshot of a replica at a revision that was compared with the cluster. Its file has no name, so nothing is left of it.
-package final class ReplicaCheckpoint: Sendable {
+final class ReplicaCheckpoint: Sendable {
     /// What its manifest has in place of a member's name.
-    package static let member = "the replica"
+    static let member = "the replica"
 
-    package let hash: MemberHash
-    package let sizeBytes: Int64
+    let hash: MemberHash
+    let sizeBytes: Int64
     private let file: any DiskFile
 
     private init(_ file: any DiskFile, hash: MemberHash) throws(DiskError) {
@@ -21,7 +21,7 @@ package final class ReplicaCheckpoint: Sendable {
 
     /// Nil if the replica no longer has a state with that hash, or the file cannot be written.
     /// - Parameter job: Ends the copying if it is cancelled. A finished checkpoint can still be read.
-    package static func make(
+    static func make(
         at hash: MemberHash, of timeline: String, in directory: String, disk: any Disk, job: IOJob = IOJob(.background)
     ) async -> ReplicaCheckpoint? {
         await BlockingQueue(named: "checkpoint").run { () -> ReplicaCheckpoint? in
@@ -33,7 +33,7 @@ package final class ReplicaCheckpoint: Sendable {
     }
 
     /// Passes on its bytes in order.
-    package func stream(_ receive: ([UInt8]) async throws -> Void) async throws {
+    func stream(_ receive: ([UInt8]) async throws -> Void) async throws {
         let queue = BlockingQueue(named: "checkpoint")
         for offset in stride(from: 0, to: self.sizeBytes, by: 1 << 20) {
             try Task.checkCancellation()

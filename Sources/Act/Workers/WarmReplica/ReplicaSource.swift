@@ -74,7 +74,7 @@ package struct ReplicaProgress: Sendable {
     /// Every entry after this one was replayed.
     var baseEntry: UInt64 = 0
     /// The bcrypt hash of root's password; nil unless authentication is enabled, and root has a password.
-    package var rootPasswordHash: String?
+    var rootPasswordHash: String?
 
     private func match(after snapshot: SnapshotManifest) -> MemberHash? {
         guard let match, self.status.phase == .following, match.timeline == snapshot.labels.clusterID,
@@ -84,14 +84,14 @@ package struct ReplicaProgress: Sendable {
     }
 
     /// Whether the WAL after a snapshot was replayed, and the result found equal to the cluster in the last 15 minutes.
-    package func hasVerifiedWAL(after snapshot: SnapshotManifest, at now: Timestamp) -> Bool {
+    func hasVerifiedWAL(after snapshot: SnapshotManifest, at now: Timestamp) -> Bool {
         guard let match, now - match.time <= .seconds(900), self.baseEntry <= snapshot.lastEntry else { return false }
         return self.match(after: snapshot) != nil
     }
 
     /// The state that may serve as a checkpoint: one that equals the cluster's, and covers at least three quarters of the
     /// revisions since the newest snapshot. An external cluster has none, because only its snapshots have its current users.
-    package func checkpoint(after newest: SnapshotManifest, clusterRevision: Int64) -> (hash: MemberHash, time: Timestamp)? {
+    func checkpoint(after newest: SnapshotManifest, clusterRevision: Int64) -> (hash: MemberHash, time: Timestamp)? {
         guard newest.labels.unit == .raftEntries, let hash = self.match(after: newest), self.match?.isOfCompaction == false,
             let time = self.match?.time, time > newest.labels.takenAt,
             clusterRevision - hash.revision <= (hash.revision - max(0, newest.contents.reached)) / 3

@@ -1,4 +1,4 @@
-package import Backups
+internal import Backups
 package import Platform
 package import Recovery
 package import Resources
@@ -68,7 +68,7 @@ package final class ReplicaWorker: Sendable {
     }
 
     /// The job for copying a checkpoint out of the replica. That locks the replica, so ``handOver(to:)`` cancels it.
-    package func beginCheckpoint() -> IOJob {
+    func beginCheckpoint() -> IOJob {
         let job = IOJob(.background)
         self.checkpointJob.withLock { $0 = job }
         return job
@@ -105,7 +105,7 @@ package final class ReplicaWorker: Sendable {
     /// Lets the follower continue after a restore has built its data.
     /// - Parameter hasTaken: Whether the restore used the replica. A rebuild would then compete with the new member for the
     ///   disk, and be of the timeline that is ending. So it waits for a snapshot of another timeline, or as long as that takes.
-    package func resume(after handover: ReplicaHandover, hasTaken: Bool) {
+    func resume(after handover: ReplicaHandover, hasTaken: Bool) {
         self.current.withLock { $0 }?.state.withLock { state in
             guard state.suspension?.handover === handover else { return }
             let pause = hasTaken ? Duration.seconds(60 + state.progress.status.sizeBytes >> 23) : .zero
@@ -114,7 +114,7 @@ package final class ReplicaWorker: Sendable {
     }
 
     /// Ends that pause, because the restore has not begun after all.
-    package func resume() {
+    func resume() {
         self.current.withLock { $0 }?.state.withLock { state in
             if state.suspension?.until != nil { state.suspension = nil }
         }

@@ -2,9 +2,9 @@ package import Platform
 
 /// A file in cold storage, such as S3 Glacier, is intact, but cannot be read until the user restores it in the bucket. No
 /// recovery window rests on it, and retention counts it like any other.
-package enum ColdStorage {
+enum ColdStorage {
     /// A sentence without its full stop.
-    package static let remedy =
+    static let remedy =
         "Restore the objects in the bucket (aws s3api restore-object), and keep lifecycle rules from archiving backups"
 }
 
@@ -57,7 +57,7 @@ extension Timeline.Gap.Cause {
     /// Whether nothing is lost, and restoring objects in the bucket closes the gap.
     package var isColdStorage: Bool { self == .coldSnapshot || self == .coldArchive }
     /// Whether the gap is a newer snapshot that cannot be used, and not a part of the WAL archive.
-    package var isOfSnapshot: Bool { self == .damagedSnapshot || self == .coldSnapshot }
+    var isOfSnapshot: Bool { self == .damagedSnapshot || self == .coldSnapshot }
 }
 
 extension BackupCatalog {

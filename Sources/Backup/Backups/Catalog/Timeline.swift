@@ -86,7 +86,7 @@ package struct Timeline: Sendable, Hashable {
     }
 
     /// The usable snapshots, and then the others.
-    package var allSnapshots: [SnapshotManifest] { self.snapshots + self.unusableSnapshots }
+    var allSnapshots: [SnapshotManifest] { self.snapshots + self.unusableSnapshots }
 
     /// The last entry that any file holds or is known to have held.
     package var lastKnownEntry: UInt64 {

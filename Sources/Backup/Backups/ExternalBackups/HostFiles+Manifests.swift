@@ -5,7 +5,7 @@ package import Platform
 extension HostFiles {
     private static let components = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"]
     /// kubeadm issues these again on a new host.
-    package static let issuedFiles = Set(
+    static let issuedFiles = Set(
         [
             "apiserver", "apiserver-etcd-client", "apiserver-kubelet-client", "front-proxy-client", "etcd/server", "etcd/peer",
         ].flatMap { ["/etc/kubernetes/pki/\($0).crt", "/etc/kubernetes/pki/\($0).key"] })

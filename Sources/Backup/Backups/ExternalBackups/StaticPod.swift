@@ -68,7 +68,7 @@ package struct StaticPod: Sendable {
     }
 
     /// The host's paths of the files that the flags name, and that the program does not start without.
-    package var configurationFiles: [String] {
+    var configurationFiles: [String] {
         let suffixes = ["-file", "config", "-certificate", "-key", "-cafile", "-certfile", "-keyfile", "-authority"]
         let names = self.arguments.filter { $0.hasPrefix("--") }.map { String($0.dropFirst(2).prefix { $0 != "=" }) }
         let inputs = Set(names).filter { $0 != "log-file" && suffixes.contains(where: $0.hasSuffix) }

@@ -13,7 +13,7 @@ package import Platform
 /// So nothing is written into a store that is missing, or that belongs to another cluster.
 package struct WriterElection: Sendable {
     /// For how long a lease must be seen unchanged before it is taken over.
-    package static let leaseDuration = Duration.seconds(30)
+    static let leaseDuration = Duration.seconds(30)
     /// The time between the writer's steps, and between those of any other controller.
     private static let renewInterval = Duration.seconds(10)
     private static let pollInterval = Duration.seconds(5)

@@ -10,7 +10,7 @@ package struct ObjectCheck: Sendable {
     package let name: String
     /// The built-in kinds that it applies to; empty for all objects.
     let kinds: [String]
-    package let isSkippable: Bool
+    let isSkippable: Bool
     /// Whether ``conflict`` is safe for values that cannot be read. Otherwise such a value holds the write back.
     let handlesUnreadable: Bool
     let lookups: Lookups

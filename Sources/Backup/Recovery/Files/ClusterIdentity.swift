@@ -1,26 +1,26 @@
 internal import Codecs
-package import EtcdWire
+internal import EtcdWire
 internal import Platform
 internal import Store
 
 /// The ids that etcd computes for a new cluster, and its members as etcd writes them down.
 ///
 /// Formats: etcd, `server/etcdserver/api/membership`.
-package struct ClusterIdentity: Sendable, Hashable {
-    package struct Member: Sendable, Hashable {
-        package var id: UInt64
-        package var name: String
+struct ClusterIdentity: Sendable, Hashable {
+    struct Member: Sendable, Hashable {
+        var id: UInt64
+        var name: String
         /// Sorted.
-        package var peerURLs: [String]
+        var peerURLs: [String]
     }
 
-    package var clusterID: UInt64
+    var clusterID: UInt64
     /// The member whose directory is made.
-    package var memberID: UInt64
+    var memberID: UInt64
     /// By id.
-    package var members: [Member]
+    var members: [Member]
 
-    package init(_ cluster: NewCluster) {
+    init(_ cluster: NewCluster) {
         self.members = cluster.members
             .map { member in
                 let urls = member.peerURLs.sorted()
@@ -33,7 +33,7 @@ package struct ClusterIdentity: Sendable, Hashable {
 
     /// The same members with a cluster ID that also depends on their data, so that they reject peers with other data. etcd
     /// reads the cluster ID from the WAL, and never computes it again.
-    package func bound(to digest: [UInt8]) -> ClusterIdentity {
+    func bound(to digest: [UInt8]) -> ClusterIdentity {
         var identity = self
         identity.clusterID = Self.id(Self.bigEndian(self.clusterID) + digest)
         return identity
@@ -45,14 +45,14 @@ package struct ClusterIdentity: Sendable, Hashable {
         sha1(bytes).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
     }
 
-    package static func bigEndian(_ value: UInt64) -> [UInt8] {
+    static func bigEndian(_ value: UInt64) -> [UInt8] {
         stride(from: 56, through: 0, by: -8).map { UInt8(truncatingIfNeeded: value >> UInt64($0)) }
     }
 
-    package var confState: ConfState { ConfState(voters: self.members.map(\.id)) }
+    var confState: ConfState { ConfState(voters: self.members.map(\.id)) }
 
     /// The entries that a new cluster's log begins with: each adds a member.
-    package var entries: [RaftEntry] {
+    var entries: [RaftEntry] {
         self.members.enumerated().map { index, member in
             let change = ConfChange(kind: .addNode, nodeID: member.id, context: member.json)
             return RaftEntry(kind: .confChange, term: 1, index: UInt64(index + 1), data: change.encoded())
@@ -60,14 +60,14 @@ package struct ClusterIdentity: Sendable, Hashable {
     }
 
     /// The state of the older store with these members alone, as it stands in a `.snap` file.
-    package var olderStore: [UInt8] {
+    var olderStore: [UInt8] {
         V2Membership(members: self.members.map { ClusterMember(id: $0.id, peerURLs: $0.peerURLs) }).json()
     }
 }
 
 extension ClusterIdentity.Member {
     /// As it stands in the log and in bucket `members`.
-    package var json: [UInt8] {
+    var json: [UInt8] {
         ClusterMember(id: self.id, peerURLs: self.peerURLs, name: self.name).json()
     }
 }

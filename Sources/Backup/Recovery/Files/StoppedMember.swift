@@ -85,7 +85,7 @@ package struct StoppedMember {
     /// would have none, and too few would be a majority.
     /// - Returns: The members whose row was wrong.
     @discardableResult
-    package func correctRows() throws(RecoveryError) -> [UInt64] {
+    func correctRows() throws(RecoveryError) -> [UInt64] {
         let wrong = self.current.differences(from: self.rows)
         guard !wrong.isEmpty else { return [] }
         try inDatabase { () throws(BoltError) in

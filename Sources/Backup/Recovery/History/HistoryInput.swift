@@ -26,7 +26,7 @@ package struct HistoryInput: Sendable, Hashable {
     /// that was started on a copied database can write exactly the WAL of a new cluster.
     package var requiresDatabase = false
     /// Whether damage that may hide a later deletion is only reported. That suits work which overwrites nothing.
-    package var toleratesHiddenDeletions = false
+    var toleratesHiddenDeletions = false
     /// See ``LogArchives/recentKeyLists(of:through:)``.
     package var recentKeyLists: [KeyList] = []
     /// Whether to replay the WAL archive even where it has key lists.

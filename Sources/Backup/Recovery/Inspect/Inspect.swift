@@ -83,7 +83,7 @@ package struct EntryFacts: Sendable, Hashable {
     /// What a transaction asks for, a line each, with the conditions first.
     package var details: [String]
     /// Under which the proposing member waited for it; 0 where it has none.
-    package var requestID: UInt64
+    var requestID: UInt64
     /// Bytes of the entry's data.
     package var size: Int
     package var file: String

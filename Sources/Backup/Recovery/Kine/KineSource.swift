@@ -1,11 +1,11 @@
 internal import Backups
 internal import EtcdFiles
 internal import EtcdWire
-package import Platform
+internal import Platform
 
 /// A file with kine's table, in which K3s keeps Kubernetes' objects without etcd, as the source of a restore: a database of
 /// etcd's is made of it first, beside the new data directory.
-package struct KineSource {
+struct KineSource {
     /// Rows, and bytes of them, that one commit takes: so many are in memory.
     private static let batch = (rows: 20_000, bytes: 16 << 20)
 
@@ -19,7 +19,7 @@ package struct KineSource {
     var database: String { self.scratch.database }
 
     /// Whether a path is a file of SQLite's, such as kine's.
-    package static func isOne(_ path: String, disk: any Disk) throws(DiskError) -> Bool {
+    static func isOne(_ path: String, disk: any Disk) throws(DiskError) -> Bool {
         try KineFile.isSQLite(path, disk: disk)
     }
 

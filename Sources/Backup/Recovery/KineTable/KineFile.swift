@@ -1,10 +1,10 @@
-package import Platform
+internal import Platform
 
 /// The file of kine's table, and those that SQLite keeps beside it.
-package struct KineFile: Sendable, Hashable {
-    package let path: String
+struct KineFile: Sendable, Hashable {
+    let path: String
 
-    package init(_ path: String) {
+    init(_ path: String) {
         self.path = path
     }
 
@@ -18,13 +18,13 @@ package struct KineFile: Sendable, Hashable {
     /// Whether a file begins as SQLite's do. A directory does not, and neither does what is not there.
     ///
     /// Format: SQLite, "Database File Format", 1.3.
-    package static func isSQLite(_ path: String, disk: any Disk) throws(DiskError) -> Bool {
+    static func isSQLite(_ path: String, disk: any Disk) throws(DiskError) -> Bool {
         guard let info = try disk.stat(path), !info.isDirectory else { return false }
         return try Self.beginning(of: path, 16, disk) == Array("SQLite format 3\0".utf8)
     }
 
     /// Whether a file is SQLite's log, which stands beside its database.
-    package static func isLog(_ path: String, disk: any Disk) throws(DiskError) -> Bool {
+    static func isLog(_ path: String, disk: any Disk) throws(DiskError) -> Bool {
         guard let info = try disk.stat(path), !info.isDirectory else { return false }
         let start = try Self.beginning(of: path, 4, disk)
         return start == [0x37, 0x7F, 0x06, 0x82] || start == [0x37, 0x7F, 0x06, 0x83]
@@ -40,7 +40,7 @@ package struct KineFile: Sendable, Hashable {
     /// - Parameter progress: Called with the bytes that were copied, and all there are.
     /// - Returns: What is worth knowing: a sentence each.
     /// - Throws: Also where the file was written to meanwhile, or where its log is known to be missing.
-    package func copy(
+    func copy(
         to target: String, disk: any Disk, progress: (Int64, Int64) -> Void = { _, _ in }
     ) throws(KineTableError) -> [String] {
         let before = try self.look(disk)

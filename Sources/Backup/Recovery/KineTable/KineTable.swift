@@ -1,19 +1,19 @@
 /// One change of one key, as kine keeps it.
-package struct KineRow: Sendable, Hashable {
+struct KineRow: Sendable, Hashable {
     /// The revision: each change has the next.
-    package var id: Int64
-    package var name: [UInt8]
-    package var isCreation: Bool
-    package var isDeletion: Bool
+    var id: Int64
+    var name: [UInt8]
+    var isCreation: Bool
+    var isDeletion: Bool
     /// Of the row that made the key; 0 in that row itself, and in a deletion.
-    package var createRevision: Int64
+    var createRevision: Int64
     /// Of the key's row before this one; 0 where there was none.
-    package var previousRevision: Int64
+    var previousRevision: Int64
     /// Seconds that the key lives, counted anew from each start of kine; 0 for ever.
-    package var lease: Int64
-    package var value: [UInt8]
+    var lease: Int64
+    var value: [UInt8]
 
-    package init(
+    init(
         id: Int64, name: [UInt8], isCreation: Bool = false, isDeletion: Bool = false, createRevision: Int64 = 0,
         previousRevision: Int64 = 0, lease: Int64 = 0, value: [UInt8] = []
     ) {
@@ -28,26 +28,26 @@ package struct KineRow: Sendable, Hashable {
     }
 
     /// The row by which kine knows how far it has compacted.
-    package static let compactionName = Array("compact_rev_key".utf8)
+    static let compactionName = Array("compact_rev_key".utf8)
 }
 
 /// kine's table, read from the first revision to the last. Only one row is in memory at a time.
 ///
 /// Format: kine, `pkg/drivers/sqlite/sqlite.go`.
-package final class KineTable {
+final class KineTable {
     private static let columns = "id, name, created, deleted, create_revision, prev_revision, lease, value"
 
     /// Of the last row; 0 where there is none.
-    package let revision: Int64
+    let revision: Int64
     /// History up to here is gone, but for the last row of each key.
-    package let compactRevision: Int64
+    let compactRevision: Int64
     private let rows: SQLiteStatement
     private let source: String
 
     /// - Parameters:
     ///   - copy: See ``KineFile/copy(to:disk:progress:)``. It is written to.
     ///   - source: The file that errors name.
-    package init(_ copy: String, of source: String) throws(KineTableError) {
+    init(_ copy: String, of source: String) throws(KineTableError) {
         let file = try SQLiteFile(copy, copyOf: source)
         // Whoever wrote the file may have put anything into its schema.
         for setting in ["trusted_schema = OFF", "cell_size_check = ON"] { _ = try file.texts("PRAGMA \(setting)") }
@@ -78,7 +78,7 @@ package final class KineTable {
     }
 
     /// The next row; nil after the last.
-    package func next() throws(KineTableError) -> KineRow? {
+    func next() throws(KineTableError) -> KineRow? {
         guard try self.rows.step() else { return nil }
         let row = KineRow(
             id: self.rows.integer(0), name: self.rows.bytes(1), isCreation: self.rows.integer(2) != 0,

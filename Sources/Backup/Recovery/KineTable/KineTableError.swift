@@ -1,8 +1,8 @@
-package import Platform
+internal import Platform
 
 /// Why a file is not read as kine's table.
-package struct KineTableError: DiskFailure, Hashable, CustomStringConvertible {
-    package enum Code: String, Sendable, Hashable {
+struct KineTableError: DiskFailure, Hashable, CustomStringConvertible {
+    enum Code: String, Sendable, Hashable {
         /// It is SQLite's, but has no table as kine's.
         case otherSchema
         /// Bytes are missing, or are not what was written.
@@ -13,12 +13,12 @@ package struct KineTableError: DiskFailure, Hashable, CustomStringConvertible {
         case disk
     }
 
-    package var code: Code
-    package var file: String
+    var code: Code
+    var file: String
     /// What is wrong, and what to do.
-    package var what: String
+    var what: String
     /// The disk's own error.
-    package var cause: DiskError?
+    var cause: DiskError?
 
     init(_ code: Code, _ file: String, _ what: String) {
         self.code = code
@@ -26,10 +26,10 @@ package struct KineTableError: DiskFailure, Hashable, CustomStringConvertible {
         self.what = what
     }
 
-    package init(_ error: DiskError) {
+    init(_ error: DiskError) {
         self.init(.disk, error.path, "\(error.operation): \(error.reason)")
         self.cause = error
     }
 
-    package var description: String { "\(self.file): \(self.what)" }
+    var description: String { "\(self.file): \(self.what)" }
 }

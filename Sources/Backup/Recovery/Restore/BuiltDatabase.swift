@@ -23,7 +23,7 @@ package struct BuiltDatabase: Sendable, Hashable {
     /// The timeline that it was built from; see ``RestoreReport/clusterOfBackups``. Backups of another never continue it.
     package var timeline: String?
     /// Whether it is known to have every entry before the next revision. A restore to its revision then need not load its keys.
-    package var endsBeforeNextRevision = false
+    var endsBeforeNextRevision = false
     /// Nil for a whole database. Otherwise the file is an outline of one with this size; see ``ReplicaUse/outline``.
     var outlinedBytes: Int64?
     /// Whether it is the replica's own file, or its outline at the last entry, so that the follower's index of keys fits it.
@@ -49,7 +49,7 @@ package struct BuiltDatabase: Sendable, Hashable {
 }
 
 /// Where a replay ends, once a time or a deletion has been looked up.
-package enum ReplayGoal: Sendable, Hashable {
+enum ReplayGoal: Sendable, Hashable {
     case latest
     /// Before the entry that makes the next revision.
     case revision(Int64)

@@ -15,15 +15,15 @@ package struct RestoreReport: Sendable, Hashable {
     /// What proves when the restored state was there.
     package struct TimeEvidence: Sendable, Hashable {
         /// It was there at this time at the latest.
-        package var notAfter: Timestamp
-        package var evidence: String
+        var notAfter: Timestamp
+        var evidence: String
         /// The earliest time at which it can have been there, by the id of its last request; nil if that is not known.
-        package var notBefore: Timestamp?
+        var notBefore: Timestamp?
         /// Until when nothing followed it, up to the time that was asked for; nil where that is not proven.
-        package var quietUntil: Timestamp?
+        var quietUntil: Timestamp?
         /// The next proof, of something later that is left out.
-        package var nextAt: Timestamp?
-        package var nextEvidence: String?
+        var nextAt: Timestamp?
+        var nextEvidence: String?
         /// Entries after the proof that are left out, though some may have been in time.
         package var undecided: UInt64 = 0
 
@@ -91,7 +91,7 @@ package struct RestoreReport: Sendable, Hashable {
     package var choices: [String] = []
     package var parts: [Part] = []
     /// Entries that are kept although nothing proves that they were committed: a client may have got a response.
-    package var unconfirmed: ClosedRange<UInt64>?
+    var unconfirmed: ClosedRange<UInt64>?
     /// Entries that the sources hold after the target.
     package var leftOut: ClosedRange<UInt64>?
     /// What is lost, or may be: a sentence each.

@@ -7,15 +7,15 @@ package enum RevisionBump {
     }
 
     /// What is known of revisions that clients may have seen.
-    package struct Evidence: Sendable, Hashable {
+    struct Evidence: Sendable, Hashable {
         /// The revision that is restored.
-        package var restored: Int64
+        var restored: Int64
         /// The highest revision of any source.
-        package var highestSeen: Int64
+        var highestSeen: Int64
         /// Entries after those that `highestSeen` counts; each may have made one revision more.
-        package var entriesAfter: UInt64
+        var entriesAfter: UInt64
         /// Whether the logs of a majority of the members are among the sources: every acknowledged write is then in one.
-        package var hasMajority: Bool
+        var hasMajority: Bool
 
     }
 
@@ -23,10 +23,10 @@ package enum RevisionBump {
     /// a week and 1,500 writes a second.
     package static let marginWithoutMajority: Int64 = 1_000_000_000
     /// The margin if none can be missing.
-    package static let marginWithMajority: Int64 = 1_000
+    static let marginWithMajority: Int64 = 1_000
 
     /// How many revisions to add to the restored one: past the highest that is known or implied, and a margin.
-    package static func amount(_ request: Request, _ evidence: Evidence) -> Int64 {
+    static func amount(_ request: Request, _ evidence: Evidence) -> Int64 {
         guard case .fromEvidence = request else {
             if case .by(let amount) = request { return max(0, amount) }
             return 0

@@ -1,31 +1,31 @@
-package import Platform
+internal import Platform
 
 /// Chooses the last entry that is proven to have been written by a time. Raft entries carry no time themselves.
-package enum TimeChoice {
+enum TimeChoice {
     /// Proof that an entry, and all before it, were there at a time.
-    package struct Bound: Sendable, Hashable {
-        package var index: UInt64
-        package var time: Timestamp
+    struct Bound: Sendable, Hashable {
+        var index: UInt64
+        var time: Timestamp
         /// What it is taken from, for the report.
-        package var evidence: String
+        var evidence: String
         /// Whether a later proof of the same entry proves that nothing had followed it: so it is with an archive's marks.
-        package var isRepeatable = false
+        var isRepeatable = false
 
     }
 
-    package struct Choice: Sendable, Hashable {
+    struct Choice: Sendable, Hashable {
         /// The last entry proven to be at the time or before.
-        package var index: UInt64
-        package var bound: Bound
+        var index: UInt64
+        var bound: Bound
         /// The next proof, of an entry that may have been later; nil where there is none. What lies between is left out, though
         /// some of it may have been in time.
-        package var next: Bound?
+        var next: Bound?
         /// Until when the archive proves that nothing followed, at most the time itself. Nil for an entry that it saw once.
-        package var quietUntil: Timestamp?
+        var quietUntil: Timestamp?
     }
 
     /// Nil where nothing is proven to be at the time or before.
-    package static func choose(_ bounds: [Bound], at time: Timestamp) -> Choice? {
+    static func choose(_ bounds: [Bound], at time: Timestamp) -> Choice? {
         let proven = bounds.filter { $0.time <= time }
         // Of several proofs of one entry the earliest says most.
         guard let best = proven.max(by: { ($0.index, $1.time) < ($1.index, $0.time) }) else { return nil }
@@ -41,7 +41,7 @@ package enum TimeChoice {
     ///
     /// Format: etcd, `pkg/idutil`: 16 bits of member id, 40 bits of milliseconds, 8 bits of count.
     /// - Parameter before: A time that the request was made before, for the bits that the id lacks.
-    package static func earliest(requestID: UInt64, before: Timestamp) -> Timestamp? {
+    static func earliest(requestID: UInt64, before: Timestamp) -> Timestamp? {
         let milliseconds = Int64(requestID >> 8 & (1 << 40 - 1))
         let limit = before.nanoseconds / 1_000_000
         guard requestID != 0, limit >= milliseconds else { return nil }

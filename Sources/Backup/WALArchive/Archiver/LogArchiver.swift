@@ -17,7 +17,7 @@ package final class LogArchiver {
         package var segmentAge: Duration = .seconds(600)
         /// For a spool: how long entries wait to be uploaded. A segment that fills by half within that time is closed after
         /// it, so that it is uploaded once, whole, and not in pieces first.
-        package var uploadDelay: Duration?
+        var uploadDelay: Duration?
         /// How often the last entry is marked with the time while no other follows.
         package var heartbeat: Duration = .seconds(5)
 
@@ -56,7 +56,7 @@ package final class LogArchiver {
         /// What this round added.
         package var entries: [RaftEntry]
         /// Why a new archive was begun, if the one before could not be continued.
-        package var began: String?
+        var began: String?
         /// When the archive was last up to date before this round. ``entries`` may have been committed at any time since.
         var caughtUpAt: Timestamp
         var runStart: TimeMark?
@@ -149,7 +149,7 @@ package final class LogArchiver {
     /// Removes from this machine what a bucket has; see ``ArchiveMirror/safe``. The newest closed segment stays. Does nothing
     /// before the first round: only then it is known which archive is continued.
     /// - Parameter index: The last entry that may go; `UInt64.max` for all of an archive that is not written any more.
-    package func pruneSpool(_ location: ArchiveLocation, through index: UInt64) throws(ArchiveError) {
+    func pruneSpool(_ location: ArchiveLocation, through index: UInt64) throws(ArchiveError) {
         if let archive = self.archive { try self.pruneSpool(location, through: index, continuing: archive.location) }
     }
 

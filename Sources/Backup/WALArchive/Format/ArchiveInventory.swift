@@ -170,7 +170,7 @@ package struct ArchiveInventory {
 
     /// Verifies the segments that do not match their manifests, and looks up their recipients. That takes a read of each
     /// manifest, so only the oldest and the newest segments of each archive are examined.
-    package func compareWithManifests(_ segments: [SegmentSummary]) throws(BackupError) -> [SegmentSummary] {
+    func compareWithManifests(_ segments: [SegmentSummary]) throws(BackupError) -> [SegmentSummary] {
         try self.compareWithManifests(segments, on: self.source)
     }
 

@@ -8,9 +8,9 @@ internal import Platform
 /// segment.
 package struct ArchivePiece: Sendable, Hashable {
     /// What the folder of a segment's pieces has after the segment's name.
-    package static let folderSuffix = SnapshotDirectory.piecesSuffix
+    static let folderSuffix = SnapshotDirectory.piecesSuffix
     /// The most bytes of log, time marks and manifest together that a writer puts into one.
-    package static let maximumBytes = 8 << 20
+    static let maximumBytes = 8 << 20
 
     /// The segment's file, without a folder: `0000000000000000-0000000000000001.wal`.
     package var segment: String
@@ -30,7 +30,7 @@ package struct ArchivePiece: Sendable, Hashable {
     /// Empty, or the segment's manifest: this piece closes it.
     package var manifest: [UInt8]
     /// Whether it closes the segment without having the rest of it. The rest arrives only with the segment's whole file.
-    package var omitsRest = false
+    var omitsRest = false
 
     package init(
         segment: String, number: UInt64, writer: String, previous: String, logStart: Int64, log: [UInt8], timesStart: Int64,
@@ -48,7 +48,7 @@ package struct ArchivePiece: Sendable, Hashable {
     }
 
     /// How many bytes of the segment it has.
-    package var logSize: Int { self.decodedLogSize ?? self.log.count }
+    var logSize: Int { self.decodedLogSize ?? self.log.count }
 
     /// The name of a piece's file. Names sort as the numbers do.
     /// - Parameter segment: With its folder, where the name is to have it.

@@ -11,7 +11,7 @@ package struct PiecedSegment: Sendable {
     /// The bytes of the segment, unless ``isEncoded``.
     package var log: [UInt8]
     /// The size of the decoded segment.
-    package var logSize: Int
+    var logSize: Int
     /// Whether any piece is compressed or encrypted.
     package var isEncoded: Bool
     package var times: [UInt8]
@@ -57,7 +57,7 @@ package final class PiecedFiles: BackupFiles {
 
     /// Frees the bytes of the segment that was read last. Otherwise each store would hold up to a segment for good. A small
     /// one is kept, because an idle cluster's can have thousands of pieces.
-    package func releaseBytes() {
+    func releaseBytes() {
         self.chains.withLock { chains in
             for index in chains.indices where chains[index].links.last?.log.upperBound ?? 0 > 64 << 10 {
                 chains[index].dropBytes()

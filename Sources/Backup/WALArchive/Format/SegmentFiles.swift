@@ -2,9 +2,9 @@ package import Backups
 
 /// The files beside an archived segment, for those who move whole archives from one store to another.
 extension ArchivedSegment {
-    package static func manifestName(of segment: String) -> String { segment + ArchiveDirectory.manifestSuffix }
+    static func manifestName(of segment: String) -> String { segment + ArchiveDirectory.manifestSuffix }
 
-    package static func timesName(of segment: String) -> String { segment + ArchiveDirectory.timesSuffix }
+    static func timesName(of segment: String) -> String { segment + ArchiveDirectory.timesSuffix }
 
     /// The segment of which this is the manifest's name; nil for any other file.
     package static func segment(ofManifest name: String) -> String? {
@@ -18,7 +18,7 @@ extension ArchivedSegment {
     }
 
     /// The file that says where an archive begins of which older segments were removed.
-    package static var startName: String { ArchiveDirectory.startName }
+    static var startName: String { ArchiveDirectory.startName }
 
     /// What that file says where this segment is the first.
     package var start: [UInt8] {

@@ -1,6 +1,6 @@
 internal import Backups
 internal import EtcdFiles
-package import Platform
+internal import Platform
 
 extension ArchiveMirror {
     /// Makes the spool continue what the bucket has of this cluster's log. Called before the archiver opens it, and after an
@@ -9,7 +9,7 @@ extension ArchiveMirror {
     /// Where the bucket has more, the spool's archive is made anew from it, or is handed over; see ``ArchiveHandover``. What
     /// only the spool has is moved aside, to a directory beside it whose name ends with the time.
     /// - Returns: What it did, for a person to read; nil where nothing was to be done.
-    package func prepare(_ clusterID: UInt64, now: Timestamp) throws(ArchiveError) -> String? {
+    func prepare(_ clusterID: UInt64, now: Timestamp) throws(ArchiveError) -> String? {
         try ArchiveError.wrapping {
             self.reset([:])
             let there = try self.bucket.locations()

@@ -1,7 +1,7 @@
-package import Backups
-package import Codecs
+internal import Backups
+internal import Codecs
 internal import EtcdWire
-package import Platform
+internal import Platform
 
 /// Uploads the archives of a spool, the directory in which a ``LogArchiver`` writes, to a backup store. "Bucket" stands for any
 /// store here: a directory is written in the same way.
@@ -9,39 +9,39 @@ package import Platform
 /// No file in a store is ever appended to, so an open segment grows there as numbered pieces. A closed one is the same
 /// files as in the spool. Owned by one thread; every call blocks, for as long as a network takes. After an error the same
 /// mirror goes on, and so does a new one, on this machine or another.
-package final class ArchiveMirror {
-    package struct Settings: Sendable, Hashable {
+final class ArchiveMirror {
+    struct Settings: Sendable, Hashable {
         /// How old an entry may be before it is sent.
-        package var lag: Duration = .seconds(3)
+        var lag: Duration = .seconds(3)
         /// How many bytes of a segment one piece has at most, unless a single record is larger.
-        package var pieceBytes = 4 << 20
+        var pieceBytes = 4 << 20
         /// How often the time is sent while no entry follows.
-        package var quiet: Duration = .seconds(60)
+        var quiet: Duration = .seconds(60)
         /// How long the pieces of a closed segment stay at least. No request can be so late that it takes a number that
         /// became free.
-        package var removesPiecesAfter: Duration = .seconds(3600)
+        var removesPiecesAfter: Duration = .seconds(3600)
         /// How often it is looked whether the closed segments are still there. That costs a listing of the archive.
-        package var checks: Duration = .seconds(3600)
+        var checks: Duration = .seconds(3600)
         /// How the records of segments are stored. Time marks and manifests are always plain.
-        package var encoding = Encoding.plain
+        var encoding = Encoding.plain
 
-        package init() {}
+        init() {}
     }
 
     /// What the bucket has.
-    package struct Sent: Sendable, Hashable {
+    struct Sent: Sendable, Hashable {
         /// The entry before the archive's first.
-        package var base: LogPosition
+        var base: LogPosition
         /// When the archive began.
-        package var openedAt: Timestamp
-        package var position: LogPosition
+        var openedAt: Timestamp
+        var position: LogPosition
         /// All that was committed until then is in the bucket.
-        package var completeUntil: Timestamp?
-        package var clusterID: UInt64
+        var completeUntil: Timestamp?
+        var clusterID: UInt64
         /// While closed segments wait to be uploaded: when the first of them was opened. They may be an earlier controller's.
         var backlogSince: Timestamp?
 
-        package init(
+        init(
             base: LogPosition, openedAt: Timestamp, position: LogPosition, completeUntil: Timestamp?, clusterID: UInt64
         ) {
             self.base = base
@@ -81,7 +81,7 @@ package final class ArchiveMirror {
     ///   - spool: The directory that holds the cluster's archives on this machine.
     ///   - cluster: What the manifests are marked with.
     ///   - disk: Reads the spool, and by its URI the bucket: a `BackupDisk`.
-    package init(
+    init(
         spool: String, files: PiecedFiles, cluster: String, disk: any Disk, settings: Settings = Settings()
     ) {
         self.spool = ArchiveRoot(spool, disk: disk)
@@ -95,7 +95,7 @@ package final class ArchiveMirror {
     var bucket: ArchiveRoot { ArchiveRoot(of: self.files, disk: self.disk).readingPieces }
 
     /// What a person may want to know of the calls since this was asked last: sentences without their full stops.
-    package func takeNews() -> [String] {
+    func takeNews() -> [String] {
         let archives = self.archives.sorted { $0.key.name < $1.key.name }
         return archives.flatMap { ArchiveHousekeeper.news(of: $0.value) }
     }
@@ -272,7 +272,7 @@ package final class ArchiveMirror {
 
     /// Up to which entry of which archive the spool may be pruned; nil while there is nothing to prune. All entries
     /// (`UInt64.max`) of one that nobody writes any more.
-    package var safe: (ArchiveLocation, through: UInt64)? {
+    var safe: (ArchiveLocation, through: UInt64)? {
         if let location = self.whole.min(by: { $0.base < $1.base }) { return (location, .max) }
         // The newest closed segment in the bucket stays here too: by it the two are compared.
         guard let live, let closed = self.archives[live]?.closed, closed.after.index > live.base else { return nil }

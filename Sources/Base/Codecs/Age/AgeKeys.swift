@@ -23,7 +23,7 @@ package struct AgeRecipient: Sendable, Hashable, CustomStringConvertible {
 /// A private X25519 key of age, written `AGE-SECRET-KEY-1…`. Printing it shows only its recipient.
 package struct AgeIdentity: Sendable, CustomStringConvertible, CustomReflectable {
     /// The largest identity file, in bytes.
-    package static let maxFileSize = 1 << 20
+    static let maxFileSize = 1 << 20
 
     let key: [UInt8]
     package let recipient: AgeRecipient

@@ -1,7 +1,7 @@
 internal import NIOSSL
 
 /// Cipher suites by the names that Go gives them, which etcd's settings use.
-package enum CipherSuites {
+enum CipherSuites {
     private static let all: [String: NIOTLSCipher] = [
         "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256": .TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,
         "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384": .TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
@@ -20,7 +20,7 @@ package enum CipherSuites {
     ]
 
     /// Whether a name is one that servers here offer.
-    package static func isKnown(_ name: String) -> Bool { self.all[name] != nil }
+    static func isKnown(_ name: String) -> Bool { self.all[name] != nil }
 
     static func values(_ names: [String]) throws(CertificateError) -> [NIOTLSCipher] {
         try names.map { name throws(CertificateError) in

@@ -1,5 +1,5 @@
 package import NIOCore
-package import NIOSSL
+internal import NIOSSL
 package import Platform
 internal import Synchronization
 
@@ -56,13 +56,13 @@ package final class ClientSecurity: Sendable {
     }
 
     /// Why the last server that was refused was: the handshake's own error does not say.
-    package var lastRefusal: CertificateError? { self.refusal.withLock(\.self) }
+    var lastRefusal: CertificateError? { self.refusal.withLock(\.self) }
 
     /// For a new connection; it goes first in its pipeline.
     ///
     /// - Parameter host: The name or address that was called. The server's certificate must be for it.
     /// - Parameter onRefusal: Told why the server is refused. On any thread, possibly after the event loop has shut down.
-    package func makeHandler(
+    func makeHandler(
         for channel: any Channel, to host: String, onRefusal: @escaping @Sendable (CertificateError) -> Void = { _ in }
     ) throws(CertificateError) -> NIOSSLClientHandler {
         let loaded = self.loaded()

@@ -58,7 +58,7 @@ package final class ServerSecurity: Sendable {
     }
 
     /// For a connection that was accepted; it goes first in its pipeline.
-    package func makeHandler(for channel: any Channel) -> NIOSSLServerHandler {
+    func makeHandler(for channel: any Channel) -> NIOSSLServerHandler {
         let loaded = self.loaded.current
         guard self.rules.requiresCertificate else { return NIOSSLServerHandler(context: loaded.context) }
         let address = channel.remoteAddress?.ipAddress

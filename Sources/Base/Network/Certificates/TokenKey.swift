@@ -55,7 +55,7 @@ struct TokenKey: Sendable {
     }
 
     /// - Throws: ``CertificateError`` which names the file, and nothing of what is in it.
-    static func read(_ method: TokenMethod, private secret: File?, package open: File?) throws(CertificateError) -> TokenKey {
+    static func read(_ method: TokenMethod, private secret: File?, public open: File?) throws(CertificateError) -> TokenKey {
         switch method {
         case .hs256: try self.shared(SHA256.self, secret)
         case .hs384: try self.shared(SHA384.self, secret)
@@ -153,7 +153,7 @@ struct TokenKey: Sendable {
     /// - Parameter kind: What the files should hold.
     private static func keys<Secret: Sendable, Open: Sendable>(
         _ secret: File?, _ open: File?, _ kind: String, private readSecret: (String) throws -> Secret,
-        package readOpen: (String) throws -> Open, of publicKey: (Secret) -> Open,
+        public readOpen: (String) throws -> Open, of publicKey: (Secret) -> Open,
         sign: @escaping @Sendable (Secret, [UInt8]) throws -> [UInt8],
         verify: @escaping @Sendable (Open, [UInt8], [UInt8]) throws -> Bool
     ) throws(CertificateError) -> TokenKey {

@@ -1,23 +1,23 @@
 internal import Platform
 
 /// A member's client URL: `http://host:port`, or `unix:///path`.
-package struct Endpoint: Hashable, Sendable, CustomStringConvertible {
-    package var scheme: Scheme
+struct Endpoint: Hashable, Sendable, CustomStringConvertible {
+    var scheme: Scheme
     /// A name or an address; an IPv6 address without its brackets.
-    package var host: String
+    var host: String
     /// Zero for a Unix domain socket.
-    package var port: Int
+    var port: Int
     private let socket: SocketURL?
 
     var socketPath: String? { self.socket?.path }
 
     /// How bytes travel.
-    package enum Scheme: String, Hashable, Sendable {
+    enum Scheme: String, Hashable, Sendable {
         case http, https
     }
 
     /// Reads a URL. The scheme may be left out, as with `etcdctl --endpoints`, and is `http` then.
-    package init(_ url: String) throws(EndpointError) {
+    init(_ url: String) throws(EndpointError) {
         let socket = SocketURL(url)
         self.socket = socket
         if let socket {
@@ -41,7 +41,7 @@ package struct Endpoint: Hashable, Sendable, CustomStringConvertible {
         self.host = try Self.host(host, of: url)
     }
 
-    package var description: String { self.socket?.description ?? "\(self.scheme.rawValue)://\(self.authority)" }
+    var description: String { self.socket?.description ?? "\(self.scheme.rawValue)://\(self.authority)" }
 
     /// The host and port, as in a URL.
     var authority: String {

@@ -12,7 +12,7 @@ package final class GRPCConnector: EtcdConnector {
         /// Pings keep a load balancer from closing the connection of a long call, and detect a dead member under a stream.
         package var keepalive = Keepalive()
         /// An endpoint that was not used for this long is removed.
-        package var idleLimit = Duration.seconds(600)
+        var idleLimit = Duration.seconds(600)
 
         package init() {}
     }

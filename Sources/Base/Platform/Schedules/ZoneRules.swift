@@ -45,7 +45,7 @@ package struct ZoneRules: Sendable, Hashable {
     }
 
     /// What the clock on the wall shows.
-    package func civilTime(at time: Timestamp) -> CivilTime {
+    func civilTime(at time: Timestamp) -> CivilTime {
         CivilTime(secondsSinceEpoch: time.seconds + self.period(at: time.seconds).offset)
     }
 

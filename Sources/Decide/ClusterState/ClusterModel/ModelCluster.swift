@@ -22,7 +22,7 @@ package struct ModelCluster: Sendable, Hashable {
         /// It runs and answers nobody.
         package var isHung = false
         /// It runs, and accepts nobody's certificate, nor anybody its own.
-        package var isRefusing = false
+        var isRefusing = false
         /// The id of another cluster, a member of which answers at this one's client port.
         package var stranger: UInt64?
         /// What the process was started with last.
@@ -36,11 +36,11 @@ package struct ModelCluster: Sendable, Hashable {
         /// The oldest release that reads its data; nil where any does, as with data that was restored.
         package var storage: EtcdLevel?
         /// Whether its log has entries that only members up to 3.5 write.
-        package var hasOldEntries = false
+        var hasOldEntries = false
         /// Its storage stays as it is for now, whatever the cluster's version.
-        package var keepsStorage = false
+        var keepsStorage = false
         /// Whether there is another program in its place by now.
-        package var isProgramReplaced = false
+        var isProgramReplaced = false
         /// Whether somebody else made it, so that it has no place of this cluster.
         package var isForeign = false
         /// Its process as it is found there; nil where it runs on no machine of ours.
@@ -50,7 +50,7 @@ package struct ModelCluster: Sendable, Hashable {
         package var dbSize: Int64 = 20_480
         package var dbSizeInUse: Int64 = 16_384
         /// Bytes of old revisions, which a compaction drops, and when those that it dropped are gone.
-        package var historyBytes: Int64 = 0
+        var historyBytes: Int64 = 0
         var historyEnd: Timestamp?
         /// Bytes that a compaction has freed, and that ``dbSizeInUse`` still includes. etcd counts them as free only after a
         /// later commit.
@@ -103,16 +103,16 @@ package struct ModelCluster: Sendable, Hashable {
     package var walBytes: Int64?
     /// The names of damaged snapshots, and why none can be verified now.
     package var damagedSnapshots: Set<String> = []
-    package var verificationBlocker: String?
+    var verificationBlocker: String?
     /// Whether the database that was built for a restore is gone when the restore needs it.
-    package var losesStagedData = false
+    var losesStagedData = false
     /// Whether a restore source outside the model is assumed to be readable, as a plan does.
     package var trustsSources = false
     package var authorities: [AuthorityStatus] = []
     /// The names from `spec.tls` that newly issued certificates get.
     package var extraNames: [String] = []
     /// Why the password of root that the spec names cannot be used.
-    package var passwordFailure: String?
+    var passwordFailure: String?
     /// The machines that joined; empty where all members are on the controller's.
     package var hosts: [Host] = []
     /// Paths of what was moved aside.

@@ -5,11 +5,11 @@ package struct MetricsHistory: Sendable, Hashable {
     /// How many are kept.
     package static let capacity = 60
     /// How far back they reach.
-    package static let span: Duration = .seconds(24 * 3600)
+    static let span: Duration = .seconds(24 * 3600)
     /// For how long all are kept that come.
-    package static let denseSpan: Duration = .seconds(300)
+    static let denseSpan: Duration = .seconds(300)
     /// For how long distributions are kept. They are most of what a sample takes, and thousands of clusters have histories.
-    package static let distributionSpan: Duration = .seconds(600)
+    static let distributionSpan: Duration = .seconds(600)
     /// The least time between two. The same figures may come in several turns, with times that differ by a breath.
     package static let pause: Duration = .seconds(10)
 
@@ -58,7 +58,7 @@ package struct MetricsHistory: Sendable, Hashable {
     }
 
     /// Moves all times, as when the clock was set.
-    package mutating func shift(by jump: Duration) {
+    mutating func shift(by jump: Duration) {
         for index in self.samples.indices { self.samples[index].time = self.samples[index].time + jump }
     }
 
@@ -82,7 +82,7 @@ package struct MetricsHistory: Sendable, Hashable {
 
     /// How much a counter rose in the time before the latest figures; nil where that is not known, as after a restart.
     /// - Parameter age: How long before, at least.
-    package func increase(_ metric: KeyPath<MemberMetrics, Double?>, over age: Duration) -> Double? {
+    func increase(_ metric: KeyPath<MemberMetrics, Double?>, over age: Duration) -> Double? {
         guard let now = self.sample(with: metric, before: .zero)?[keyPath: metric],
             let then = self.sample(with: metric, before: age)?[keyPath: metric], now >= then
         else { return nil }

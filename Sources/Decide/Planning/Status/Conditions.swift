@@ -6,7 +6,7 @@ internal import Resources
 
 /// The conditions of a cluster. What cannot be observed is Unknown. An old value is kept only where quorum is out of sight for
 /// so short a time that it says nothing; see ``DecisionBuilder/isLossPassing``.
-package final class Conditions {
+final class Conditions {
     let builder: DecisionBuilder
     let status: EtcdClusterStatus
     /// Why the turn does what it does. It describes progress; for the cause of a problem, see ``outageCause``.

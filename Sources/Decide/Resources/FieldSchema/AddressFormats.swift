@@ -2,7 +2,7 @@ internal import Platform
 
 extension Format where Value == String {
     /// A DNS name in a certificate. Its first label may be `*`.
-    package static var dnsName: Format {
+    static var dnsName: Format {
         .text(schema: ["minLength": 1, "maxLength": 253]) { text in
             if isIPv4(text) || isIPv6(text) { return "is an IP address: put it in ipAddresses" }
             return text.utf8.count <= 253 && isHostName(text.hasPrefix("*.") ? String(text.dropFirst(2)) : text)
@@ -10,11 +10,11 @@ extension Format where Value == String {
         }
     }
 
-    package static var ipAddress: Format {
+    static var ipAddress: Format {
         .text(schema: ["minLength": 1]) { isIPv4($0) || isIPv6($0) ? nil : "must be an IP address such as 10.0.0.100" }
     }
 
-    package static var cidr: Format {
+    static var cidr: Format {
         .text(schema: ["pattern": "^[0-9A-Fa-f:.]+/[0-9]+$"]) { text in
             let parts = text.split(separator: "/", omittingEmptySubsequences: false)
             if parts.count == 2, let bits = UInt8(parts[1]), String(bits) == parts[1] {

@@ -47,7 +47,7 @@ extension Duration {
 
 extension Format where Value == Int64 {
     /// Bytes: `2Gi`, `100Mi`, `1G`, `1.5Gi`, or a plain number.
-    package static func quantity(_ range: ClosedRange<Int64>) -> Format {
+    static func quantity(_ range: ClosedRange<Int64>) -> Format {
         let schema: Mapping = [
             "x-kubernetes-int-or-string": true,
             "pattern": "^[0-9]+([.][0-9]+)?(k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$",

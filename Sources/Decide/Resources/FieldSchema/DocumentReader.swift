@@ -42,7 +42,7 @@ package struct DocumentReader {
     }
 
     /// Reads the value at a key or an index.
-    package mutating func descend<Result>(_ step: String, _ body: (inout DocumentReader) -> Result) -> Result {
+    mutating func descend<Result>(_ step: String, _ body: (inout DocumentReader) -> Result) -> Result {
         self.path.append(step)
         defer { self.path.removeLast() }
         return body(&self)

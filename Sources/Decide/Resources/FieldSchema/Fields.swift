@@ -151,7 +151,7 @@ package struct Fields {
     }
 
     /// A field that must say one thing, such as `kind`.
-    package mutating func constant(_ name: String, _ text: String) {
+    mutating func constant(_ name: String, _ text: String) {
         var value = text
         let format = Format<String>(schema: ["type": "string"]) { node, reading in
             if node.string == text { return text }
@@ -164,7 +164,7 @@ package struct Fields {
 
     /// A documented field that this version does not support, and therefore refuses.
     /// - Parameter allowsEmpty: Whether to accept an empty mapping, which asks for nothing.
-    package mutating func unsupported(_ name: String, allowsEmpty: Bool = false, instead: String = "") {
+    mutating func unsupported(_ name: String, allowsEmpty: Bool = false, instead: String = "") {
         guard case .reading = self.work else { return }
         self.known.append(name)
         guard let node = self.node(name) else { return }
@@ -179,13 +179,13 @@ package struct Fields {
     }
 
     /// Whether an object is read that the controller has stored.
-    package var readsStored: Bool {
+    var readsStored: Bool {
         guard case .reading = self.work else { return false }
         return self.reading.origin == .stored
     }
 
     /// Whether a mapping is read that does not have this field.
-    package func lacks(_ name: String) -> Bool {
+    func lacks(_ name: String) -> Bool {
         guard case .reading(let mapping, _) = self.work else { return false }
         return mapping[name] == nil
     }
@@ -207,7 +207,7 @@ package struct Fields {
     }
 
     /// Ignores unknown fields of an object that did not come from a file: other programs add their own.
-    package mutating func acceptUnknownFromStore() {
+    mutating func acceptUnknownFromStore() {
         if self.reading.origin == .stored { self.reading.isLenient = true }
     }
 

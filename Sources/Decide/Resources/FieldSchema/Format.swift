@@ -31,7 +31,7 @@ package struct Format<Value> {
     }
 
     /// The same text for a value of another type.
-    package func mapped<Other>(_ to: @escaping (Value) -> Other, from: @escaping (Other) -> Value) -> Format<Other> {
+    func mapped<Other>(_ to: @escaping (Value) -> Other, from: @escaping (Other) -> Value) -> Format<Other> {
         Format<Other>(compound: self.schema) { node, reading in
             let before = reading.errors.count
             guard let value = self.read(node, &reading), reading.errors.count == before else { return nil }
@@ -42,7 +42,7 @@ package struct Format<Value> {
     }
 
     /// For a field that is on by default: `false`, `off` and `none` are refused with the way to turn it off.
-    package func refusingOff(_ remedy: String) -> Format {
+    func refusingOff(_ remedy: String) -> Format {
         Format(compound: self.schema) { node, reading in
             let isOff = node.yaml11Bool == false || ["off", "none"].contains(node.string?.lowercased())
             return isOff ? reading.refuse(node, remedy) : self.read(node, &reading)
@@ -139,9 +139,9 @@ extension Format where Value == Bool {
 }
 
 extension Format where Value: FixedWidthInteger {
-    package static var integer: Format { .integer(Value.min...Value.max) }
+    static var integer: Format { .integer(Value.min...Value.max) }
 
-    package static func integer(_ range: ClosedRange<Value>) -> Format {
+    static func integer(_ range: ClosedRange<Value>) -> Format {
         func schema() -> Mapping {
             var result: Mapping = ["type": "integer", "format": Value.bitWidth > 32 ? "int64" : "int32"]
             if range.lowerBound != .min || !Value.isSigned { result["minimum"] = .int(range.lowerBound) }
@@ -198,7 +198,7 @@ package func alternatives(_ words: [String]) -> String {
 
 extension Format where Value == Timestamp {
     /// RFC 3339 in UTC; with a fraction where there is one, so that nothing is lost.
-    package static var timestamp: Format<Timestamp> {
+    static var timestamp: Format<Timestamp> {
         Format(schema: ["type": "string", "format": "date-time"]) { node, reading in
             if let text = node.string, let time = Timestamp(rfc3339: text) { return time }
             return reading.refuse(node, "must be a time such as 2026-11-22T23:02:56Z")

@@ -11,7 +11,7 @@ extension Format where Value == String {
     }
 
     /// A value of a label: what Kubernetes takes.
-    package static var labelValue: Format {
+    static var labelValue: Format {
         .text { text in
             text.isEmpty || isQualifiedName(text[...]) ? nil : "must be at most 63 letters, digits, -, _ and ., or empty"
         }
@@ -62,7 +62,7 @@ extension Format where Value == String {
     }
 
     /// `3.4` to `3.7`, or with a patch number.
-    package static var engineVersion: Format {
+    static var engineVersion: Format {
         .text(schema: ["pattern": "^3[.][4-7]([.][0-9]{1,5})?$"]) { text in
             let parts = text.split(separator: ".", omittingEmptySubsequences: false)
             let isVersion =
@@ -112,7 +112,7 @@ extension Format where Value == String {
 }
 
 /// What is wrong with the key of a label or an annotation; nil when nothing is.
-package func labelKeyComplaint(_ key: String) -> String? {
+func labelKeyComplaint(_ key: String) -> String? {
     let parts = key.split(separator: "/", omittingEmptySubsequences: false)
     let isPrefixed = parts.count == 2 && isHostName(String(parts[0])) && isQualifiedName(parts[1])
     if isPrefixed || parts.count == 1 && isQualifiedName(parts[0]) { return nil }
@@ -142,7 +142,7 @@ extension URLParts {
 }
 
 /// Whether the text is a valid DNS name.
-package func isHostName(_ text: String) -> Bool {
+func isHostName(_ text: String) -> Bool {
     let labels = text.split(separator: ".", omittingEmptySubsequences: false)
     // A last label of digits would make it an address, and an address was tried before.
     guard text.utf8.count <= 253, let last = labels.last, !isDigits(last) else { return false }
@@ -150,7 +150,7 @@ package func isHostName(_ text: String) -> Bool {
 }
 
 /// Whether the text is an IPv4 address in dotted decimal form.
-package func isIPv4(_ text: some StringProtocol) -> Bool {
+func isIPv4(_ text: some StringProtocol) -> Bool {
     let parts = text.split(separator: ".", omittingEmptySubsequences: false)
     return parts.count == 4
         && parts.allSatisfy { part in
@@ -160,7 +160,7 @@ package func isIPv4(_ text: some StringProtocol) -> Bool {
 }
 
 /// RFC 4291 2.2, without a zone.
-package func isIPv6(_ text: String) -> Bool {
+func isIPv6(_ text: String) -> Bool {
     let halves = text.split(separator: "::", maxSplits: .max, omittingEmptySubsequences: false)
     guard (1...2).contains(halves.count), text.utf8.count <= 45 else { return false }
     var groups = 0
@@ -180,7 +180,7 @@ package func isIPv6(_ text: String) -> Bool {
 }
 
 /// Whether the byte is an ASCII letter or digit.
-package func isAlphanumeric(_ byte: UInt8) -> Bool {
+func isAlphanumeric(_ byte: UInt8) -> Bool {
     (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
 }
 

@@ -22,14 +22,14 @@ extension Format where Value == PodPart {
 }
 
 /// The words of the schemas of pods' parts, and what they mean.
-package enum PodSchema {
-    package static func text(_ note: String, oneOf words: [String] = []) -> Node {
+enum PodSchema {
+    static func text(_ note: String, oneOf words: [String] = []) -> Node {
         var schema: Mapping = ["type": "string", "description": .string(note)]
         if !words.isEmpty { schema["enum"] = .sequence(words.map { .string($0) }) }
         return .mapping(schema)
     }
 
-    package static func number(_ note: String, _ range: ClosedRange<Int64>) -> Node {
+    static func number(_ note: String, _ range: ClosedRange<Int64>) -> Node {
         var schema: Mapping = [
             "type": "integer", "format": "int64", "description": .string(note), "minimum": .int(range.lowerBound),
         ]
@@ -37,15 +37,15 @@ package enum PodSchema {
         return .mapping(schema)
     }
 
-    package static func list(_ note: String, of items: Node) -> Node {
+    static func list(_ note: String, of items: Node) -> Node {
         .mapping(["type": "array", "description": .string(note), "items": items])
     }
 
-    package static func map(_ note: String, of values: Node) -> Node {
+    static func map(_ note: String, of values: Node) -> Node {
         .mapping(["type": "object", "description": .string(note), "additionalProperties": values])
     }
 
-    package static func object(_ note: String, required: [String] = [], _ properties: Mapping) -> Node {
+    static func object(_ note: String, required: [String] = [], _ properties: Mapping) -> Node {
         var schema: Mapping = ["type": "object", "description": .string(note)]
         if !required.isEmpty { schema["required"] = .sequence(required.map { .string($0) }) }
         schema["properties"] = .mapping(properties)
@@ -53,10 +53,10 @@ package enum PodSchema {
     }
 
     /// An amount as Kubernetes writes it: `500m`, `2`, `10Gi`.
-    package static let amount: Node = .mapping(["x-kubernetes-int-or-string": true, "pattern": .string(ResourceAmount.pattern)])
+    static let amount: Node = .mapping(["x-kubernetes-int-or-string": true, "pattern": .string(ResourceAmount.pattern)])
 
     /// An object whose fields the schema does not list, such as a container.
-    package static let anyObject: Node = .mapping(["type": "object", "x-kubernetes-preserve-unknown-fields": true])
+    static let anyObject: Node = .mapping(["type": "object", "x-kubernetes-preserve-unknown-fields": true])
 
     /// Holds a value to its schema.
     /// - Returns: The value, its keys sorted: Kubernetes gives them back in that order.
@@ -148,7 +148,7 @@ package enum PodSchema {
 package struct ResourceAmount: Comparable, Sendable {
     static let pattern = "^[0-9]+([.][0-9]+)?(n|u|m|k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei|[eE][0-9]{1,2})?$"
 
-    package let billionths: Int128
+    let billionths: Int128
 
     /// Nil where it is none, or too large for any machine.
     package init?(_ text: String) {

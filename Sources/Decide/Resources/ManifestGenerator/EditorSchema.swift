@@ -1,8 +1,8 @@
 internal import Platform
 
 /// A JSON Schema (draft 7) of spec files, with which editors complete and check fields.
-package enum EditorSchema {
-    package static var file: CustomResourceDefinitions.File {
+enum EditorSchema {
+    static var file: CustomResourceDefinitions.File {
         let kinds = ResourceSchema.all.filter { $0.kind != EtcdHost.kind }
         let schema: Mapping = [
             "$schema": "http://json-schema.org/draft-07/schema#", "title": "Quorate spec file", "type": "object",

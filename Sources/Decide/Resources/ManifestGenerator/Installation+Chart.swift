@@ -1,7 +1,7 @@
 extension Installation {
     /// The generated files of the Helm chart. With the default values it renders the objects of `setup.yaml` and
     /// `install.yaml`, except the namespace.
-    package static func chartFiles(version: String) -> [CustomResourceDefinitions.File] {
+    static func chartFiles(version: String) -> [CustomResourceDefinitions.File] {
         let description = """
             apiVersion: v2
             name: quorate

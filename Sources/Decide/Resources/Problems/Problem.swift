@@ -1,4 +1,4 @@
-package import Platform
+internal import Platform
 
 /// An entry of the catalogue of everything that can be wrong with a cluster, and the only place that has its severity, title
 /// and remedy.
@@ -7,9 +7,9 @@ package import Platform
 /// detectors only say that it is there, and what they saw. The findings and their conditions, the troubles that `get`,
 /// `describe` and the dashboard show, `quorate check`, the alerts and `docs/reference/conditions.md` are views of ``all``.
 package struct Problem: Sendable {
-    package typealias Predicate = @Sendable (EtcdCluster, Condition) -> Bool
-    package typealias Onset = @Sendable (EtcdCluster, Condition) -> Timestamp?
-    package typealias Advice = @Sendable (EtcdCluster) -> Remedy
+    typealias Predicate = @Sendable (EtcdCluster, Condition) -> Bool
+    typealias Onset = @Sendable (EtcdCluster, Condition) -> Timestamp?
+    typealias Advice = @Sendable (EtcdCluster) -> Remedy
 
     /// The value of a condition that displays a problem. Many findings share one.
     package struct Display: Sendable {

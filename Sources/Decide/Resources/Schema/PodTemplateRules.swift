@@ -1,4 +1,4 @@
-package import Platform
+internal import Platform
 
 extension PodSchema {
     static let template = object(
@@ -21,7 +21,7 @@ extension PodSchema {
 /// The operator creates the pods, so admission control sees its identity and not the tenant's. An exemption for the operator
 /// must not pass to tenants: access to the node and ServiceAccount tokens are refused in every namespace. Fields are allowed by
 /// name, so one that a later Kubernetes adds is refused until it is listed here.
-package struct PodTemplateRules {
+struct PodTemplateRules {
     private static let containerFields = [
         "name", "image", "imagePullPolicy", "command", "args", "workingDir", "env", "envFrom", "ports", "resources",
         "resizePolicy", "volumeMounts", "livenessProbe", "readinessProbe", "startupProbe", "lifecycle", "securityContext",
@@ -45,10 +45,10 @@ package struct PodTemplateRules {
     ]
 
     /// Each begins with a path in the template, such as `spec.containers[proxy].ports`.
-    package private(set) var violations: [String] = []
+    private(set) var violations: [String] = []
     private var volumes: Set<String> = []
 
-    package init(_ template: Node) {
+    init(_ template: Node) {
         var containers: Set<String> = []
         for list in ["volumes", "initContainers", "containers"] {
             for (index, item) in (template["spec"]?[list]?.sequence ?? []).enumerated() {

@@ -7,9 +7,9 @@ internal import Resources
 internal import Synchronization
 
 /// Why the store cannot be used with this Kubernetes.
-package struct KubernetesBackedStoreError: Error, Hashable, CustomStringConvertible {
-    package var message: String
-    package var description: String { self.message }
+struct KubernetesBackedStoreError: Error, Hashable, CustomStringConvertible {
+    var message: String
+    var description: String { self.message }
 }
 
 extension KubernetesBackedStore {
@@ -20,7 +20,7 @@ extension KubernetesBackedStore {
     /// Makes the store what Kubernetes has: objects with their statuses, and records. It comes before all other writes, and may
     /// be called again.
     /// - Throws: ``KubernetesBackedStoreError``, and the errors of the store and of Kubernetes.
-    package func load() async throws {
+    func load() async throws {
         var records = try await self.records.load()
         records[KubernetesObjects.owner] = try await self.checkOwner(records[KubernetesObjects.owner])
         self.state.withLock { $0 = self.beginning }

@@ -34,10 +34,10 @@ package final class BoltDatabase {
     }
 
     /// Bytes in the longest key.
-    package static let maximumKeyBytes = 32768
+    static let maximumKeyBytes = 32768
     /// Bytes in the longest value. The format has room for 2 GiB, but a page holds at least two entries, and what is written
     /// here must stay below ``BoltFile/maximumPageBytes``.
-    package static let maximumValueBytes = 60 << 20
+    static let maximumValueBytes = 60 << 20
 
     package let path: String
     let options: Options
@@ -81,7 +81,7 @@ package final class BoltDatabase {
     package func yieldMemory() { self.mapping.yieldMemory() }
 
     /// The number of the last committed transaction.
-    package var transactionID: UInt64 { self.meta.transactionID }
+    var transactionID: UInt64 { self.meta.transactionID }
 
     /// The number of the next commit. It decides which of the two meta pages is written, and that must never be the one of the
     /// last sync. So numbers are skipped: after a sync of 4 come 5, 7 and 9, and after a sync of 9 comes 10.
@@ -187,7 +187,7 @@ package final class BoltDatabase {
 
     /// Whether there is a commit that no sync has begun for; see ``Options/defersSyncs``.
     package var needsSync: Bool { self.meta.transactionID != self.syncingID ?? self.durableID }
-    package var isSyncing: Bool { self.syncingID != nil }
+    var isSyncing: Bool { self.syncingID != nil }
 
     /// Begins to make all commits durable, one sync at a time. Commits can continue while another thread runs it.
     /// - Returns: Nil if they are durable already.

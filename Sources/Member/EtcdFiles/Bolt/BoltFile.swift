@@ -10,7 +10,7 @@ package import Platform
 /// Not for use from two threads at once. Every call may block on the disk.
 package final class BoltFile {
     /// No page with its overflow may be larger, in bytes. etcd's own request limit keeps them under some tens of MiB.
-    package static let maximumPageBytes = 256 << 20
+    static let maximumPageBytes = 256 << 20
 
     package let path: String
     /// The newer of the two meta pages that is valid.

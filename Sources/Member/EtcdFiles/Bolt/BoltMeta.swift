@@ -11,10 +11,10 @@ package struct BoltMeta: Sendable, Hashable {
     package var root: UInt64
     package var sequence: UInt64
     /// The page of the freelist, or nil where none is kept.
-    package var freelist: UInt64?
+    var freelist: UInt64?
     /// Pages allocated: one more than the highest page id.
     package var highWaterMark: UInt64
-    package var transactionID: UInt64
+    var transactionID: UInt64
 
     /// Bytes in the page header and the meta after it.
     static let size = PageHeader.size + 64

@@ -32,7 +32,7 @@ package final class BoltReadTransaction: Sendable {
     }
 
     /// The number of the transaction.
-    package var transactionID: UInt64 { self.meta.transactionID }
+    var transactionID: UInt64 { self.meta.transactionID }
 
     // MARK: Buckets
 

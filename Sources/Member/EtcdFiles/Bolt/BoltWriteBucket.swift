@@ -176,7 +176,7 @@ package final class BoltWriteBucket {
 
     /// Deletes a bucket and all within.
     /// - Throws: Where there is none of that name; and where a page of it is damaged, when the transaction cannot be committed.
-    package func deleteBucket(_ name: [UInt8]) throws(BoltError) {
+    func deleteBucket(_ name: [UInt8]) throws(BoltError) {
         guard let bucket = try self.bucket(name) else {
             throw self.transaction.error("there is no bucket \"\(text(name))\" to be deleted")
         }
@@ -193,7 +193,7 @@ package final class BoltWriteBucket {
     }
 
     /// Sets ``sequence``.
-    package func setSequence(_ sequence: UInt64) {
+    func setSequence(_ sequence: UInt64) {
         self.checkOpen()
         self.sequence = sequence
         self.markChanged()

@@ -46,7 +46,7 @@ package final class BoltWriteTransaction {
     }
 
     /// The number it will have once it is committed.
-    package var transactionID: UInt64 { self.database.nextTransactionID }
+    var transactionID: UInt64 { self.database.nextTransactionID }
 
     // MARK: Buckets by name
 
@@ -57,7 +57,7 @@ package final class BoltWriteTransaction {
     }
 
     /// Deletes a bucket at the top and all within.
-    package func deleteBucket(_ name: [UInt8]) throws(BoltError) {
+    func deleteBucket(_ name: [UInt8]) throws(BoltError) {
         try self.root.deleteBucket(name)
     }
 

@@ -19,7 +19,7 @@ package struct LogSurvey: Sendable, Hashable {
     /// The last entry's term.
     package var lastTerm: UInt64 = 0
     /// Entry records, those among them that later ones replace.
-    package var entryRecords = 0
+    var entryRecords = 0
     package var end = LogEnd.clean
     /// Sequence numbers of segments that are missing between others.
     package var missing: [ClosedRange<UInt64>] = []

@@ -1,11 +1,11 @@
 /// Why a request has no answer: what gRPC says of a call that failed, or the gateway of a request that it does not take.
 /// HTTP status and texts are those of etcd.
-package struct GatewayError: Error, Hashable {
+struct GatewayError: Error, Hashable {
     /// gRPC's code.
-    package var code: Int
-    package var message: String
+    var code: Int
+    var message: String
 
-    package init(code: Int, _ message: String) {
+    init(code: Int, _ message: String) {
         self.code = code
         self.message = message
     }
@@ -16,7 +16,7 @@ package struct GatewayError: Error, Hashable {
     }
 
     /// The HTTP status of the answer.
-    package func httpStatus(_ style: GatewayStyle) -> Int {
+    func httpStatus(_ style: GatewayStyle) -> Int {
         switch self.code {
         case 0: 200
         case 1: style == .first ? 408 : 499
@@ -34,7 +34,7 @@ package struct GatewayError: Error, Hashable {
     }
 
     /// The body of the answer to a call, as `application/json`.
-    package func body(_ style: GatewayStyle) -> [UInt8] {
+    func body(_ style: GatewayStyle) -> [UInt8] {
         var text = JSONText(style)
         text.error(self)
         return text.text
@@ -43,7 +43,7 @@ package struct GatewayError: Error, Hashable {
     /// The line by which a stream of answers says that it failed.
     ///
     /// - Parameter reason: What HTTP calls the status, such as `Bad Request`. Only the first gateway says it.
-    package func line(reason: String, _ style: GatewayStyle) -> [UInt8] {
+    func line(reason: String, _ style: GatewayStyle) -> [UInt8] {
         guard style == .first else { return JSONText.line("error", self.body(style), style) }
         var text = JSONText(style)
         text.streamError(self, reason: reason)

@@ -1,24 +1,24 @@
-package import EtcdWire
+internal import EtcdWire
 internal import Platform
 
 /// A request under `/v3/` told as gRPC, and its answer told as JSON: etcd's JSON gateway, without the calls themselves.
-package struct GatewayRoute: Sendable {
+struct GatewayRoute: Sendable {
     /// The method to call: `/etcdserverpb.KV/Range`.
-    package var rpc: String { self.method.path }
-    package var form: APIMethod.Form { self.method.form }
+    var rpc: String { self.method.path }
+    var form: APIMethod.Form { self.method.form }
     /// Whether the call may wait for other clients, for as long as its own does.
-    package var waits: Bool { ["/v3lockpb.Lock/Lock", "/v3electionpb.Election/Campaign"].contains(self.rpc) }
+    var waits: Bool { ["/v3lockpb.Lock/Lock", "/v3electionpb.Election/Campaign"].contains(self.rpc) }
     let method: APIMethod
     var style = GatewayStyle.first
 
     /// Why there is no route for a request.
-    package enum Refusal: Error, Hashable {
+    enum Refusal: Error, Hashable {
         case unknownPath
         /// Every call is a `POST`.
         case wrongMethod
 
         /// What the second gateway answers.
-        package var error: GatewayError {
+        var error: GatewayError {
             switch self {
             case .unknownPath: GatewayError(code: 5, "Not Found")
             case .wrongMethod: GatewayError(code: 12, "Method Not Allowed")
@@ -27,12 +27,12 @@ package struct GatewayRoute: Sendable {
     }
 
     /// Whether a request is for the gateway: other paths of a member are not its.
-    package static func isPath(_ target: some StringProtocol) -> Bool {
+    static func isPath(_ target: some StringProtocol) -> Bool {
         target.hasPrefix("/v3/") || target.hasPrefix("/v3beta/")
     }
 
     /// - Parameter path: As the request has it, without the query, which has no meaning.
-    package static func find(
+    static func find(
         method: String, path: some StringProtocol, _ style: GatewayStyle = .first
     ) throws(Refusal) -> GatewayRoute {
         guard self.isPath(path), let slash = path.dropFirst().firstIndex(of: "/"),
@@ -44,12 +44,12 @@ package struct GatewayRoute: Sendable {
     }
 
     /// Whether a path is that of a streaming call, which takes a streaming request body or a WebSocket.
-    package static func isStreaming(_ path: Substring) -> Bool {
+    static func isStreaming(_ path: Substring) -> Bool {
         (try? self.find(method: "POST", path: path)).map { $0.form != .unary } ?? false
     }
 
     /// The request that a body has. An empty body is one without fields; what follows the first value is not looked at.
-    package func message(fromJSON body: [UInt8]) throws(GatewayError) -> [UInt8] {
+    func message(fromJSON body: [UInt8]) throws(GatewayError) -> [UInt8] {
         var scanner = JSONScanner(body[...])
         guard let element = try scanner.nextElement() else { return self.method.request.init().encoded() }
         return try self.read(element)
@@ -64,7 +64,7 @@ package struct GatewayRoute: Sendable {
 
     /// The requests of a conversation, which stand one after another. The first that cannot be read ends them, without a word
     /// if others came before.
-    package func messages(fromJSON body: [UInt8]) throws(GatewayError) -> [[UInt8]] {
+    func messages(fromJSON body: [UInt8]) throws(GatewayError) -> [[UInt8]] {
         var scanner = JSONScanner(body[...])
         var messages: [[UInt8]] = []
         do {
@@ -77,7 +77,7 @@ package struct GatewayRoute: Sendable {
     }
 
     /// - Throws: An answer that cannot be read.
-    package func json(fromMessage message: [UInt8]) throws(GatewayError) -> [UInt8] {
+    func json(fromMessage message: [UInt8]) throws(GatewayError) -> [UInt8] {
         let response: any ListedMessage
         do throws(WireError) { response = try self.method.response.init(decoding: message) } catch {
             throw GatewayError(code: 13, "\(error)")
@@ -86,7 +86,7 @@ package struct GatewayRoute: Sendable {
     }
 
     /// One of many answers, as a line.
-    package func line(fromMessage message: [UInt8]) throws(GatewayError) -> [UInt8] {
+    func line(fromMessage message: [UInt8]) throws(GatewayError) -> [UInt8] {
         JSONText.line("result", try self.json(fromMessage: message), self.style)
     }
 

@@ -1,17 +1,17 @@
 /// Cuts a stream of bytes into the JSON objects that follow each other in it, wherever its parts begin and end.
 /// It only counts braces: whether an object is valid is for its parser to say.
-package struct JSONObjectSplitter: Sendable {
+struct JSONObjectSplitter: Sendable {
     private let maxObjectBytes: Int
     private var pending: [UInt8] = []
     private var depth = 0
     private var isInString = false
     private var isEscaped = false
 
-    package init(maxObjectBytes: Int) { self.maxObjectBytes = maxObjectBytes }
+    init(maxObjectBytes: Int) { self.maxObjectBytes = maxObjectBytes }
 
     /// Passes on each object that these bytes complete.
     /// - Throws: At the first byte that belongs to no object or exceeds the limit, and what `body` throws.
-    package mutating func append(_ bytes: [UInt8], _ body: ([UInt8]) throws(GatewayError) -> Void) throws(GatewayError) {
+    mutating func append(_ bytes: [UInt8], _ body: ([UInt8]) throws(GatewayError) -> Void) throws(GatewayError) {
         for byte in bytes {
             if self.depth == 0 {
                 if " \t\r\n".utf8.contains(byte) { continue }

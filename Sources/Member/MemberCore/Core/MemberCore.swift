@@ -158,7 +158,7 @@ package struct MemberCore: ~Copyable {
     /// Reads and signs tokens. Nil: they are etcd's simple ones, which members remember.
     package var tokenVerifier: (any TokenVerifier)?
     /// For tokens, which nobody may guess. Runs that are to be repeated are given their own.
-    package var randomness: any RandomNumberGenerator & Sendable = SystemRandomNumberGenerator()
+    var randomness: any RandomNumberGenerator & Sendable = SystemRandomNumberGenerator()
     /// How long a simple token is good after it was last used: etcd's `--auth-token-ttl`.
     package var tokenLifetime = Duration.seconds(300)
     /// When this member, as the leader, last looked for leases to checkpoint.

@@ -16,7 +16,7 @@ package struct MemberError: Error, Hashable, CustomStringConvertible {
     package static let removed = MemberError(.removed, "the cluster has removed this member; it cannot come back")
 
     /// What a member has promised stands on its disk. Without it, it could vote against what it has acknowledged.
-    package static func lostData(_ configuration: MemberConfiguration, _ id: UInt64, _ evidence: String) -> MemberError {
+    static func lostData(_ configuration: MemberConfiguration, _ id: UInt64, _ evidence: String) -> MemberError {
         let id = String(id, radix: 16)
         return MemberError(
             .corrupt,

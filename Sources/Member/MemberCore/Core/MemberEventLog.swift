@@ -35,9 +35,9 @@ package struct MemberEventLog: Sendable {
         package var term: UInt64 = 0
         package var elections = ElectionHistory()
         /// Whether an election is held because all connections with the leader have ended.
-        package var isSuccession = false
+        var isSuccession = false
         package var alarms: [AlarmMember] = []
-        package var isDefragmenting = false
+        var isDefragmenting = false
         package var databaseBytes: Int64 = 0
         package var quotaBytes: Int64 = 0
 

@@ -77,7 +77,7 @@ package struct MemberDirectory {
         throw MemberError(.corrupt, "\(self.log): the WAL is missing, although there is a database; see quorate inspect")
     }
 
-    package func makeDirectories() throws(MemberError) {
+    func makeDirectories() throws(MemberError) {
         do throws(DiskError) { try self.disk.makeDirectory(self.snapshots.directory) } catch {
             throw MemberError(.disk, error.description)
         }

@@ -1,9 +1,9 @@
 /// The URL where a member is reached by the others: `scheme://host:port`, and nothing behind it.
-package enum PeerURL {
+enum PeerURL {
     private static let schemes = ["http://", "https://", "unix://", "unixs://"]
 
     /// Whether etcd takes it for a peer URL (`types.NewURLs`). A port may be a service's name, or left empty.
-    package static func isValid(_ text: String) -> Bool {
+    static func isValid(_ text: String) -> Bool {
         let text = text.trimmingPrefix { $0.isWhitespace }
         guard let scheme = self.schemes.first(where: { text.hasPrefix($0) }) else { return false }
         let address = text.dropFirst(scheme.count).prefix { !"?#".contains($0) }

@@ -30,7 +30,7 @@ package struct KeyHashes: Sendable {
     }
 
     /// Those whose keys differ, though they have compacted as far as this member.
-    package var different: [UInt64] {
+    var different: [UInt64] {
         self.peers.filter { $0.response.compactRevision == self.own.compactRevision && $0.response.hash != self.own.hash }
             .map(\.id)
     }

@@ -63,7 +63,7 @@ package enum PeerRoute: Sendable, Hashable {
 package struct PeerRefusal: Error, Sendable, Hashable {
     package var status: Int
     package var body: String
-    package var isJSON = false
+    var isJSON = false
     /// For `Allow`, where the method is wrong.
     package var allowed: String?
 

@@ -16,17 +16,17 @@ package struct StreamID: Hashable, Comparable, Sendable {
 /// history later. Behaviour as in etcd's `Watch` service, see its `rpc.proto`.
 package struct WatchStreams {
     /// A watch as its client knows it.
-    package struct Receiver: Sendable {
-        package var stream: StreamID
-        package var watchID: Int64
+    struct Receiver: Sendable {
+        var stream: StreamID
+        var watchID: Int64
     }
 
     /// What to send, and to whom: each receiver is told the same, under its own id.
     package struct Message: Sendable {
         /// One response, whole or in fragments; their `watchID` does not count. A receiver is sent all of them before the next
         /// is sent any: etcd's client puts together one response at a time.
-        package var fragments: [WatchResponse]
-        package var receivers: [Receiver]
+        var fragments: [WatchResponse]
+        var receivers: [Receiver]
 
         /// What each receiver is told.
         package var responses: [(stream: StreamID, response: WatchResponse)] {

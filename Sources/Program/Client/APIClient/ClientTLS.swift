@@ -19,7 +19,7 @@ extension TLSFiles {
 }
 
 /// Why a controller and a command did not agree on TLS, and which flag helps; nil where an error is about something else.
-package func refusalOfTLS(_ error: any Error) -> String? {
+func refusalOfTLS(_ error: any Error) -> String? {
     let failure = TLSFailure(error)
     if failure == .wrongHostname {
         return "has a certificate for other host names: use one of them in --server"

@@ -14,7 +14,7 @@ package enum Codec {
     }
 
     /// One line of a watch: `{"type":"MODIFIED","object":{…}}`.
-    package static func watchEvent<Object: NamedObject>(_ line: [UInt8]) throws(CommandError) -> ResourceEvent<Object> {
+    static func watchEvent<Object: NamedObject>(_ line: [UInt8]) throws(CommandError) -> ResourceEvent<Object> {
         let node = try self.node(line)
         guard let type = node["type"]?.string, let object = node["object"] else { throw self.strange("a change with no type") }
         switch type {
@@ -55,7 +55,7 @@ package enum Codec {
     }
 
     /// Reads a file of specs. Of one with an error no object is taken.
-    package static func manifest(
+    static func manifest(
         _ bytes: [UInt8], file: String, skipsForeign: Bool = false, knowsZone: ((String) -> Bool)? = nil,
         into read: inout ManifestFiles
     ) {

@@ -1,7 +1,7 @@
-package import AsyncHTTPClient
+internal import AsyncHTTPClient
 internal import Glibc
 internal import KubernetesClient
-package import NIOCore
+internal import NIOCore
 package import NIOHTTP1
 internal import NIOPosix
 internal import NIOSSL
@@ -24,7 +24,7 @@ package struct ControllerClient: Sendable {
     private let http: HTTPClient
 
     /// No answer of a controller is larger than this.
-    package static let maximumAnswer = 64 << 20
+    static let maximumAnswer = 64 << 20
 
     /// Runs `body` with a client of a controller, and closes its connections.
     package static func with<Result: Sendable>(
@@ -109,7 +109,7 @@ package struct ControllerClient: Sendable {
         }
     }
 
-    package func exchange<Result>(
+    func exchange<Result>(
         _ method: HTTPMethod, _ path: String, body: [UInt8]?, type: String, timeout: TimeAmount,
         _ read: (HTTPClientResponse) async throws -> Result
     ) async throws -> Result {

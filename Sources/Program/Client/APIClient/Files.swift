@@ -27,7 +27,7 @@ package struct ManifestFiles {
     /// How many files were read.
     package var count = 0
     /// The files without content, such as those with only comments.
-    package var emptyFiles: [String] = []
+    var emptyFiles: [String] = []
     /// How many files have only documents of other tools.
     var foreignCount = 0
 

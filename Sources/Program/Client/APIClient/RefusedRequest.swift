@@ -31,7 +31,7 @@ package struct RefusedRequest: Error, Hashable, CustomStringConvertible {
 
     /// Whether Kubernetes' service proxy found no pod, or could not connect to it. Only its message tells this from an
     /// operator's own 503.
-    package var isFromProxy: Bool {
+    var isFromProxy: Bool {
         (502...504).contains(self.code)
             && ["no endpoints available", "error trying to reach service"].contains(where: self.message.hasPrefix)
     }

@@ -1,5 +1,5 @@
 /// Fits sentences and paths into the width of the default views. `-o wide` does not use it.
-package enum Prose {
+enum Prose {
     /// Columns of a default view. It does not depend on the terminal, so a pipe and a ticket get the same text.
     static let width = 100
 
@@ -39,7 +39,7 @@ package enum Prose {
     }
 
     /// A message of the form `what: cause` without its cause, if another message of the same view has that too.
-    package static func omittingCause(of message: String, ifIn others: [String]) -> String {
+    static func omittingCause(of message: String, ifIn others: [String]) -> String {
         guard let colon = message.firstRange(of: ": ") else { return message }
         let cause = message[colon.upperBound...].dropLast(message.hasSuffix(".") ? 1 : 0).lowercased()
         return others.contains { $0.lowercased().contains(cause) } ? String(message[..<colon.lowerBound]) : message

@@ -43,7 +43,7 @@ package struct Terminal: Sendable, Hashable {
     }
 
     /// Replaces control characters with escapes such as `\x1b`. Line feeds, tabs and the colors of ``Style`` are kept.
-    package static func escaped(_ text: String) -> String {
+    static func escaped(_ text: String) -> String {
         guard text.utf8.contains(where: { $0 < 0x20 && $0 != 0x0A || $0 == 0x7F || $0 == 0xC2 }) else { return text }
         var result = String.UnicodeScalarView()
         var rest = text.unicodeScalars[...]

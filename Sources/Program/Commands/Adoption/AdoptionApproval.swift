@@ -1,12 +1,12 @@
 internal import ClusterState
 internal import Planning
-package import Platform
-package import Resources
+internal import Platform
+internal import Resources
 
 /// The checks before `quorate adopt` starts or finishes an adoption.
-package enum AdoptionApproval {
+enum AdoptionApproval {
     /// - Throws: `CommandError` if a finding is a blocker.
-    package static func check(_ findings: [AdoptionFinding]) throws(CommandError) {
+    static func check(_ findings: [AdoptionFinding]) throws(CommandError) {
         let list = findings.filter(\.isObstacle).map { "\n  \($0.text)\($0.remedy.isEmpty ? "" : "\n    \($0.remedy)")" }
         guard list.isEmpty else {
             throw CommandError(.unsafe, "nothing was changed, because of these problems:\(list.joined())")
@@ -14,7 +14,7 @@ package enum AdoptionApproval {
     }
 
     /// The blockers that the controller found. It may run as another user than the command, and sees the joined hosts.
-    package static func blockers(in plan: Plan) -> [AdoptionFinding] {
+    static func blockers(in plan: Plan) -> [AdoptionFinding] {
         plan.adoptionBlockers.map { .obstacle("\($0.reason).", "It can be adopted when \($0.unblockedWhen).") }
     }
 
@@ -31,7 +31,7 @@ package enum AdoptionApproval {
 
     /// - Parameter isForced: Whether clients may be cut off.
     /// - Throws: `CommandError` unless an old member is kept, and is not known to be needed.
-    package static func checkFinish(of cluster: EtcdCluster, isForced: Bool) throws(CommandError) {
+    static func checkFinish(of cluster: EtcdCluster, isForced: Bool) throws(CommandError) {
         let name = cluster.metadata.name
         guard let adoption = cluster.status.activeAdoption, cluster.spec.bootstrap?.adopt?.keepLastMember == true else {
             throw CommandError(.usage, "\(name) is not keeping an old member. To see its state:  quorate describe \(name)")

@@ -6,18 +6,18 @@ internal import Resources
 internal import Runtimes
 
 /// What a person should know before a running cluster is adopted.
-package struct AdoptionFinding: Sendable, Hashable {
+struct AdoptionFinding: Sendable, Hashable {
     /// Whether the cluster cannot be adopted as long as it is so.
-    package var isObstacle: Bool
+    var isObstacle: Bool
     /// What is so, and behind it what to do.
-    package var text: String
-    package var remedy: String
+    var text: String
+    var remedy: String
 
     static func obstacle(_ text: String, _ remedy: String) -> Self { Self(isObstacle: true, text: text, remedy: remedy) }
     static func warning(_ text: String, _ remedy: String) -> Self { Self(isObstacle: false, text: text, remedy: remedy) }
 
     /// What there is, obstacles first.
-    package static func all(of old: OldCluster, for request: AdoptionRequest) -> [Self] {
+    static func all(of old: OldCluster, for request: AdoptionRequest) -> [Self] {
         let found =
             Self.health(old) + Self.releases(old) + Self.security(old, request) + Self.places(old, request)
             + Self.executor(old, request)

@@ -1,33 +1,33 @@
 internal import EtcdWire
 internal import Planning
-package import Platform
-package import Resources
+internal import Platform
+internal import Resources
 internal import Runtimes
 
 /// The arguments of `quorate adopt`, and the spec that they produce.
-package struct AdoptionRequest: Sendable, Hashable {
+struct AdoptionRequest: Sendable, Hashable {
     /// Where new members go.
-    package enum Place: Sendable, Hashable {
+    enum Place: Sendable, Hashable {
         /// Processes of the controller's machine, which others reach at this address.
         case address(String)
         /// Machines with agents; empty for all that joined.
         case machines([String])
     }
 
-    package var name: String
-    package var namespace = "default"
+    var name: String
+    var namespace = "default"
     /// Nil where the person did not say, and it does not follow from the old members either.
-    package var place: Place?
+    var place: Place?
     /// Nil to keep etcd.
-    package var engine: EngineType?
+    var engine: EngineType?
     /// Absolute paths, of files that the controller reads.
-    package var client: CertificateFiles?
-    package var authority: CertificateFiles?
-    package var passwordFile: String?
-    package var isInPlace = false
-    package var keepsLastMember = false
+    var client: CertificateFiles?
+    var authority: CertificateFiles?
+    var passwordFile: String?
+    var isInPlace = false
+    var keepsLastMember = false
 
-    package init(
+    init(
         name: String, namespace: String = "default", place: Place? = nil, engine: EngineType? = nil,
         client: CertificateFiles? = nil, authority: CertificateFiles? = nil, passwordFile: String? = nil,
         isInPlace: Bool = false
@@ -44,7 +44,7 @@ package struct AdoptionRequest: Sendable, Hashable {
 
     /// Where the members run, if nothing was said: on joined hosts if the old ones have several, else where those are
     /// reached on this machine.
-    package static func place(beside cluster: OldCluster) -> Place? {
+    static func place(beside cluster: OldCluster) -> Place? {
         let hosts = Set(cluster.members.flatMap { $0.entry.peerURLs.map(URLParts.host(of:)) })
         if hosts.allSatisfy(meansThisMachine) { return .address("127.0.0.1") }
         if hosts.count > 1, cluster.voters.contains(where: { $0.process == nil }) { return .machines([]) }
@@ -54,7 +54,7 @@ package struct AdoptionRequest: Sendable, Hashable {
 
     /// The spec that matches a cluster.
     /// - Parameter isApproved: Whether it names the cluster's id, so that the controller may act.
-    package func cluster(for old: OldCluster, isApproved: Bool) -> EtcdCluster {
+    func cluster(for old: OldCluster, isApproved: Bool) -> EtcdCluster {
         var spec = EtcdClusterSpec()
         spec.replicas = min(max(old.voters.count, 1), 9)
         self.chooseEngine(&spec, old)

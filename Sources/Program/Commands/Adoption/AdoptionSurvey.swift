@@ -1,21 +1,21 @@
 internal import ClusterState
-package import Controller
-package import EtcdWire
-package import Platform
-package import Runtimes
+internal import Controller
+internal import EtcdWire
+internal import Platform
+internal import Runtimes
 
 /// Looks at a running cluster of etcd, and changes nothing.
-package struct AdoptionSurvey: Sendable {
-    package var connector: any EtcdConnector
-    package var credentials: ClientCredentials?
+struct AdoptionSurvey: Sendable {
+    var connector: any EtcdConnector
+    var credentials: ClientCredentials?
     /// The text of a member's `/metrics`, by its client URL; nil where it gives none.
-    package var metrics: @Sendable (String) async -> String? = { _ in nil }
+    var metrics: @Sendable (String) async -> String? = { _ in nil }
     /// Members that run on this machine in nobody's care.
-    package var processes: [FoundProcess] = []
+    var processes: [FoundProcess] = []
     /// Nil if the v2 API is not checked.
-    package var http: (any HTTPProbe)?
+    var http: (any HTTPProbe)?
 
-    package init(
+    init(
         connector: any EtcdConnector, credentials: ClientCredentials? = nil,
         metrics: @escaping @Sendable (String) async -> String? = { _ in nil }, processes: [FoundProcess] = []
     ) {
@@ -29,7 +29,7 @@ package struct AdoptionSurvey: Sendable {
 
     /// The client URLs of the unmanaged members on this host.
     /// - Throws: `CommandError` if none is known.
-    package func localEndpoints() throws(CommandError) -> [String] {
+    func localEndpoints() throws(CommandError) -> [String] {
         // Without its settings, a process only seems to have etcd's default URL.
         let known = self.processes.filter { $0.hasUnreadSettings != true || $0.settings["advertise-client-urls"] != nil }
         guard known.isEmpty else { return known.flatMap(\.clientURLs) }
@@ -38,7 +38,7 @@ package struct AdoptionSurvey: Sendable {
     }
 
     /// - Throws: `CommandError` where no endpoint answers, or they are of several clusters.
-    package func look(at endpoints: [String]) async throws(CommandError) -> OldCluster {
+    func look(at endpoints: [String]) async throws(CommandError) -> OldCluster {
         let given = await self.statuses(of: endpoints)
         let responses = given.compactMap { try? $0.result.get() }
         guard let first = responses.first else { throw Self.silence(given) }

@@ -1,11 +1,11 @@
-package import Client
+internal import Client
 internal import EtcdWire
 internal import Platform
-package import Resources
+internal import Resources
 
 /// What a look at a running cluster found, for people.
-package enum AdoptionView {
-    package static func report(_ old: OldCluster, _ findings: [AdoptionFinding], style: Style = .plain) -> [String] {
+enum AdoptionView {
+    static func report(_ old: OldCluster, _ findings: [AdoptionFinding], style: Style = .plain) -> [String] {
         let tolerance = old.tolerance < 0 ? "no quorum" : "\(Human.count(old.tolerance, "member")) can fail"
         let size = [Human.bytes(old.size), old.quota.map { "quota \(Human.bytes($0))" }].compactMap(\.self)
         let fields = [
@@ -53,7 +53,7 @@ package enum AdoptionView {
     // MARK: The spec
 
     /// The spec as a person would write it: without a status, and without what is so by default.
-    package static func spec(_ cluster: EtcdCluster) -> String {
+    static func spec(_ cluster: EtcdCluster) -> String {
         let bare = EtcdCluster(metadata: ObjectMeta(name: ""), spec: EtcdClusterSpec())
         // With all parts that a spec may leave out, each as it is by default.
         var full = bare

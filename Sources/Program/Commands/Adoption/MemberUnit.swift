@@ -2,7 +2,7 @@ internal import Platform
 internal import Resources
 
 /// A member's process as it runs, and the systemd unit that starts the same.
-package struct MemberUnit: Sendable, Hashable {
+struct MemberUnit: Sendable, Hashable {
     var cluster: String
     var member: String
     /// Absolute.
@@ -24,8 +24,8 @@ package struct MemberUnit: Sendable, Hashable {
     static let environmentDirectory = "/etc/etcd"
 
     var name: String { "etcd-\(self.member)" }
-    package var unitFile: String { "\(self.name).service" }
-    package var environmentFile: String { "\(self.name).env" }
+    var unitFile: String { "\(self.name).service" }
+    var environmentFile: String { "\(self.name).env" }
 
     /// The words before etcd's flags, and with them the one flag that has no variable.
     private var parted: (words: [String], flags: [(name: String, value: String)]) {
@@ -81,11 +81,11 @@ package struct MemberUnit: Sendable, Hashable {
             + Self.flags.flatMap { flag, name in variables[name].map { [flag, $0] } ?? [] }
     }
 
-    package var environmentText: String {
+    var environmentText: String {
         self.settings.sorted { $0.key < $1.key }.map { "\($0.key)=\(Self.quoted($0.value))\n" }.joined()
     }
 
-    package var unitText: String {
+    var unitText: String {
         let log = self.settings["ETCD_WAL_DIR"].flatMap { $0.isEmpty ? nil : $0 } ?? "\(self.dataDirectory)/member/wal"
         let command = self.command.map { Self.quoted($0).replacing("$", with: "$$") }
         return """

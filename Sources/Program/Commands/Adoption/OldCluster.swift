@@ -3,7 +3,7 @@ internal import Platform
 internal import Runtimes
 
 /// A cluster of etcd that is in no controller's care, as a look at it found it.
-package struct OldCluster: Sendable, Hashable {
+struct OldCluster: Sendable, Hashable {
     var clusterID: UInt64
     /// By name, those that never started last.
     var members: [OldMember]
@@ -20,7 +20,7 @@ package struct OldCluster: Sendable, Hashable {
     var firstMemberID: UInt64?
 
     /// Hexadecimal, as etcdctl prints it.
-    package var id: String { String(self.clusterID, radix: 16) }
+    var id: String { String(self.clusterID, radix: 16) }
     var voters: [OldMember] { self.members.filter { !$0.entry.isLearner } }
     var quorum: Int { self.voters.count / 2 + 1 }
     /// How many members may fail with quorum kept; below zero there is none.

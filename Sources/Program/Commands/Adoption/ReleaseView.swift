@@ -1,11 +1,11 @@
 internal import Client
-package import Platform
-package import Resources
+internal import Platform
+internal import Resources
 
 /// What ends with the care for a cluster, and what is to be done instead.
-package enum ReleaseView {
+enum ReleaseView {
     /// Why a cluster cannot be released as it is; nil where it can be.
-    package static func refusal(_ cluster: EtcdCluster) -> String? {
+    static func refusal(_ cluster: EtcdCluster) -> String? {
         let name = cluster.metadata.name
         if cluster.spec.runtime.kubernetes != nil {
             return
@@ -27,7 +27,7 @@ package enum ReleaseView {
     }
 
     /// - Parameter far: The members that do not run on this machine.
-    package static func proposal(_ cluster: EtcdCluster, far: Set<String>, now: Timestamp) -> [String] {
+    static func proposal(_ cluster: EtcdCluster, far: Set<String>, now: Timestamp) -> [String] {
         var table = TextTable(header: ["MEMBER", "HOST", "PID", "CLIENT URL", "DATA"])
         table.rows = cluster.status.members.map { member in
             let machine = !far.contains(member.name) ? "this one" : member.host.isEmpty ? "the controller's" : member.host
@@ -56,7 +56,7 @@ package enum ReleaseView {
         return lines
     }
 
-    package static func installation(_ units: [(unit: MemberUnit, pid: Int32)], from directory: String) -> [String] {
+    static func installation(_ units: [(unit: MemberUnit, pid: Int32)], from directory: String) -> [String] {
         var lines = [
             "Written to \(directory). Run this as root for one member at a time, and wait until it is healthy "
                 + "before the next:"

@@ -1,13 +1,13 @@
 internal import Glibc
-package import Platform
-package import Resources
+internal import Platform
+internal import Resources
 internal import Runtimes
 
 extension MemberUnit {
     /// Reads a running member from `/proc`.
     /// - Returns: Nil where it does not run on this machine.
     /// - Throws: `CommandError` where it does and cannot be read.
-    package init?(_ member: MemberStatus, of cluster: String) throws(CommandError) {
+    init?(_ member: MemberStatus, of cluster: String) throws(CommandError) {
         guard let pid = member.pid else { return nil }
         do throws(RuntimeError) {
             // The controller may be on another machine, where this number is another process's.

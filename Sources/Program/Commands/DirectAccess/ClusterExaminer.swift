@@ -1,13 +1,13 @@
 internal import Backups
-package import Client
+internal import Client
 internal import ClusterState
-package import ControlPlane
+internal import ControlPlane
 internal import Controller
-package import EtcdWire
+internal import EtcdWire
 internal import KubernetesStorage
 internal import Network
-package import ObjectRecovery
-package import Planning
+internal import ObjectRecovery
+internal import Planning
 internal import Platform
 internal import Resources
 internal import Runtimes
@@ -15,22 +15,22 @@ internal import Services
 internal import Workers
 
 /// Reads the state of any running etcd cluster, without a controller. It changes nothing.
-package struct ClusterExaminer {
+struct ClusterExaminer {
     private let access: EtcdctlOptions.Access
     private let connector = GRPCConnector()
 
-    package init(_ access: EtcdctlOptions.Access) { self.access = access }
+    init(_ access: EtcdctlOptions.Access) { self.access = access }
 
     private var probe: ExternalProbe {
         ExternalProbe(connector: self.connector, credentials: self.access.credentials, timeout: .seconds(5))
     }
 
-    package func close() async { await self.connector.close() }
+    func close() async { await self.connector.close() }
 
     /// - Parameters:
     ///   - seconds: For how long to measure; nil to neither measure nor compare the data.
     ///   - mayPause: Whether to compare the data even if that pauses the members.
-    package func diagnose(named name: String, seconds: UInt16?, mayPause: Bool = false, _ output: Output) async -> Diagnosis {
+    func diagnose(named name: String, seconds: UInt16?, mayPause: Bool = false, _ output: Output) async -> Diagnosis {
         var cluster = EtcdCluster(metadata: ObjectMeta(name: name), spec: EtcdClusterSpec())
         cluster.spec.external = self.access.spec
         var observed = await self.probe.observe(self.access.spec, cluster.status)
@@ -49,7 +49,7 @@ package struct ClusterExaminer {
         return Diagnosis(cluster, observed, metrics: metrics, data: data, now: now)
     }
 
-    package func encryptionNotes(_ diagnosis: Diagnosis) async -> [String] {
+    func encryptionNotes(_ diagnosis: Diagnosis) async -> [String] {
         guard let member = diagnosis.members.first(where: { $0.status.dbSize > 0 }),
             let found = await self.probe.encryptionAtRest(at: member.status.endpoint), !found.keyIDs.isEmpty
         else { return [] }
@@ -59,7 +59,7 @@ package struct ClusterExaminer {
         return [note] + [found.kmsAdvice].compactMap(\.self)
     }
 
-    package func largestResources(_ diagnosis: Diagnosis, _ output: Output) async -> [UsageReport.Row] {
+    func largestResources(_ diagnosis: Diagnosis, _ output: Output) async -> [UsageReport.Row] {
         guard let member = diagnosis.members.first(where: { $0.status.dbSize > 0 }) else { return [] }
         let client = self.connector.connect(to: [member.status.endpoint], timeout: .seconds(5), as: self.access.credentials)
         do {
@@ -89,7 +89,7 @@ package struct ClusterExaminer {
     }
 
     /// What `quorate protect` must know of the cluster. Closes the connections.
-    package func observe() async throws -> (ProtectionHost, memberCount: Int) {
+    func observe() async throws -> (ProtectionHost, memberCount: Int) {
         let observed = await self.probe.observe(self.access.spec, EtcdClusterStatus())
         var encryption: EncryptionAtRest?
         if let member = observed.members.first(where: { $0.status != nil }) {
@@ -108,7 +108,7 @@ package struct ClusterExaminer {
 
 extension AdoptionSurvey {
     /// Runs `body` with a survey of real members and of this host's processes, and closes its connections.
-    package static func with(
+    static func with(
         cluster name: String, as shown: ClientCredentials?, _ body: (Self) async throws -> Void
     ) async throws {
         let connector = GRPCConnector()

@@ -1,12 +1,12 @@
-package import Client
-package import ObjectRecovery
-package import Planning
-package import Platform
-package import Resources
+internal import Client
+internal import ObjectRecovery
+internal import Planning
+internal import Platform
+internal import Resources
 
 /// What `quorate diagnose` prints.
-package enum DiagnosisView {
-    package static func lines(
+enum DiagnosisView {
+    static func lines(
         _ diagnosis: Diagnosis, largest: [UsageReport.Row] = [], notes: [String] = [], style: Style
     ) -> [String] {
         let status = diagnosis.status
@@ -51,7 +51,7 @@ package enum DiagnosisView {
         return texts.map { TextTable.Cell($0.isEmpty ? "-" : $0) }
     }
 
-    package static func node(_ diagnosis: Diagnosis, largest: [UsageReport.Row] = [], notes: [String] = []) -> Node {
+    static func node(_ diagnosis: Diagnosis, largest: [UsageReport.Row] = [], notes: [String] = []) -> Node {
         let problems = diagnosis.problems.map {
             Node.mapping(["summary": .string($0.summary), "message": .string($0.message), "remedy": .string($0.remedy)])
         }
@@ -87,7 +87,7 @@ package enum DiagnosisView {
     }
 
     /// The spec that backs the cluster up, and changes nothing in it.
-    package static func spec(named name: String, _ external: ExternalSpec, _ encryption: BackupEncryptionSpec) -> String {
+    static func spec(named name: String, _ external: ExternalSpec, _ encryption: BackupEncryptionSpec) -> String {
         var spec = EtcdClusterSpec()
         spec.external = external
         spec.backup = BackupSpec()

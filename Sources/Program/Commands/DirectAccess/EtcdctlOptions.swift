@@ -1,49 +1,49 @@
 internal import Agents
-package import ArgumentParser
+internal import ArgumentParser
 internal import Client
 internal import ClusterState
-package import ControlPlane
-package import EtcdWire
+internal import ControlPlane
+internal import EtcdWire
 internal import Network
-package import Platform
-package import Resources
+internal import Platform
+internal import Resources
 
 /// etcdctl's connection flags. Each falls back to its `ETCDCTL_` variable.
-package struct EtcdctlOptions: ParsableArguments {
+struct EtcdctlOptions: ParsableArguments {
     @Option(name: .long, help: ArgumentHelp("Comma-separated client URLs. The default is 127.0.0.1:2379.", valueName: "urls"))
-    package var endpoints: [String] = []
+    var endpoints: [String] = []
 
     @Option(name: .long, help: ArgumentHelp("The CA of the members' certificates.", valueName: "file"), completion: .file())
-    package var cacert: String?
+    var cacert: String?
 
     @Option(name: .long, help: ArgumentHelp("The client certificate.", valueName: "file"), completion: .file())
-    package var cert: String?
+    var cert: String?
 
     @Option(name: .long, help: ArgumentHelp("The client certificate's key.", valueName: "file"), completion: .file())
-    package var key: String?
+    var key: String?
 
     @Option(name: .long, help: ArgumentHelp("The user, if authentication is enabled.", valueName: "name[:password]"))
-    package var user: String?
+    var user: String?
 
     @Option(name: .long, help: "The user's password.")
     var password: String?
 
     @Option(name: .long, help: ArgumentHelp("A file with the user's password.", valueName: "file"), completion: .file())
-    package var passwordFile: String?
+    var passwordFile: String?
 
-    package init() {}
+    init() {}
 
     /// How to reach a cluster.
-    package struct Access {
-        package var spec = ExternalSpec()
-        package var credentials = ClientCredentials(certificate: nil, key: nil, authorities: nil)
+    struct Access {
+        var spec = ExternalSpec()
+        var credentials = ClientCredentials(certificate: nil, key: nil, authorities: nil)
         /// When each certificate file expires.
         var expiry: [String: Timestamp] = [:]
         /// The distribution whose files are used, because none were given.
-        package var distribution: KubernetesDistribution?
+        var distribution: KubernetesDistribution?
     }
 
-    package func access(environment: (String) -> String?, disk: any Disk) throws(CommandError) -> Access {
+    func access(environment: (String) -> String?, disk: any Disk) throws(CommandError) -> Access {
         func setting(_ flag: String?, _ name: String) -> String? {
             (flag ?? environment("ETCDCTL_\(name)")).flatMap { $0.isEmpty ? nil : $0 }
         }

@@ -1,30 +1,30 @@
 internal import ArgumentParser
-package import Backups
+internal import Backups
 internal import Client
 internal import ClusterState
-package import ControlPlane
+internal import ControlPlane
 internal import Controller
 internal import EtcdWire
 internal import Glibc
 internal import NIOCore
 internal import NIOPosix
 internal import Network
-package import Platform
+internal import Platform
 internal import Resources
 internal import Services
 internal import WALArchive
 internal import Workers
 
 /// This host, its etcd and the terminal, for `quorate restore-host`. Every call blocks, so it needs a thread of its own.
-package struct LocalRestoreIO: HostRestoreIO {
-    package let system: any HostSystem = LocalHost()
+struct LocalRestoreIO: HostRestoreIO {
+    let system: any HostSystem = LocalHost()
 
-    package init() {}
+    init() {}
 
-    package var hostName: String { ProcessEnvironment.hostName }
-    package var now: Timestamp { SystemClock().now() }
+    var hostName: String { ProcessEnvironment.hostName }
+    var now: Timestamp { SystemClock().now() }
 
-    package func observe(_ endpoints: String) -> LiveCluster {
+    func observe(_ endpoints: String) -> LiveCluster {
         Self.wait { () -> LiveCluster in
             do { return try await Self.observe(endpoints) } catch {
                 var live = LiveCluster()
@@ -60,7 +60,7 @@ package struct LocalRestoreIO: HostRestoreIO {
         return live
     }
 
-    package func isAPIServerReady(at url: String) -> Bool {
+    func isAPIServerReady(at url: String) -> Bool {
         Self.wait {
             let authority = try LocalHost().read("/etc/kubernetes/pki/ca.crt").map { String(decoding: $0, as: UTF8.self) }
             let credentials = ClientCredentials(certificate: nil, key: nil, authorities: authority)
@@ -69,23 +69,23 @@ package struct LocalRestoreIO: HostRestoreIO {
         } ?? false
     }
 
-    package func clusterID(of member: String) -> String? {
+    func clusterID(of member: String) -> String? {
         LogIdentity.clusterID(ofLog: "\(member)/wal", RealDisk()).map { String($0, radix: 16) }
     }
 
-    package func decryption(of member: String, with configuration: EncryptionConfiguration) throws -> SecretDecryption {
+    func decryption(of member: String, with configuration: EncryptionConfiguration) throws -> SecretDecryption {
         try SecretDecryption(database: "\(member)/snap/db", disk: RealDisk(), configuration: configuration)
     }
 
-    package func withoutInterruption(_ work: () throws -> Void) throws {
+    func withoutInterruption(_ work: () throws -> Void) throws {
         let handlers = [SIGINT, SIGHUP, SIGTERM, SIGPIPE].map { ($0, signal($0, SIG_IGN)) }
         defer { for (number, handler) in handlers { signal(number, handler) } }
         try work()
     }
 
-    package func print(_ lines: [String]) { Output.standard().print(lines) }
-    package func print(field: String, _ values: [String]) { self.print(RestoreView.field(field, values)) }
-    package func note(_ line: String) { Output.standard().note("\(line)\n") }
+    func print(_ lines: [String]) { Output.standard().print(lines) }
+    func print(field: String, _ values: [String]) { self.print(RestoreView.field(field, values)) }
+    func note(_ line: String) { Output.standard().note("\(line)\n") }
 
     /// Nil if the work throws.
     private static func wait<Value: Sendable>(_ work: @escaping @Sendable () async throws -> Value) -> Value? {

@@ -1,15 +1,15 @@
 internal import Codecs
-package import Platform
-package import Resources
+internal import Platform
+internal import Resources
 
 /// The age identity of the spec that `quorate diagnose` prints.
-package struct SpecIdentity {
-    package let encryption: BackupEncryptionSpec
-    package let isNew: Bool
+struct SpecIdentity {
+    let encryption: BackupEncryptionSpec
+    let isNew: Bool
 
     /// Reads the file, or creates it. An existing one is never replaced, because backups may need it.
     /// - Parameter path: Absolute.
-    package init(at path: String, on disk: any Disk) throws {
+    init(at path: String, on disk: any Disk) throws {
         self.isNew = try disk.stat(path) == nil
         if self.isNew {
             let text = try AgeIdentity.generate().file

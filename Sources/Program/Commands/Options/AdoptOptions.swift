@@ -1,4 +1,4 @@
-package import ArgumentParser
+internal import ArgumentParser
 internal import Client
 internal import ClusterState
 internal import EtcdWire

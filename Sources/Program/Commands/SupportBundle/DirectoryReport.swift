@@ -1,25 +1,18 @@
 internal import Client
-package import Platform
+internal import Platform
 internal import Resources
 internal import Runtimes
 internal import StateStore
 
 /// A report on a cluster whose controller does not answer: what the files beside its members tell.
-package struct DirectoryReport {
+struct DirectoryReport {
     /// The cluster's, such as `data/orders`.
-    package let directory: String
-    package let name: String
-    package let now: Timestamp
+    let directory: String
+    let name: String
+    let now: Timestamp
     let disk: any Disk
 
-    package init(directory: String, name: String, now: Timestamp, disk: any Disk) {
-        self.directory = directory
-        self.name = name
-        self.now = now
-        self.disk = disk
-    }
-
-    package func collect() throws -> ReportContents {
+    func collect() throws -> ReportContents {
         let cluster = try self.cluster()
         let document = try Node.read(json: cluster.json())
         var redaction = Redaction()

@@ -1,17 +1,17 @@
-package import Platform
+internal import Platform
 
 /// Takes out of texts what somebody who helps must not see: keys and values of etcd, passwords, tokens, private keys. What is
 /// not known to be harmless goes.
-package struct Redaction: Sendable {
+struct Redaction: Sendable {
     /// What stands for what was taken out.
     static let mark = "[removed]"
 
     /// Names of the cluster's parts. In quotes they may stay.
-    package var names: Set<String> = []
+    var names: Set<String> = []
     /// Keys of etcd that specs name. They go wherever they stand.
     private(set) var keys: [String] = []
 
-    package init() {}
+    init() {}
 
     /// Fields of objects whose values are keys of etcd, or secrets, or may be.
     private static let fields: Set = [
@@ -43,7 +43,7 @@ package struct Redaction: Sendable {
     // MARK: Objects
 
     /// Notes the keys that a document names, so that they go from all texts.
-    package mutating func learn(_ node: Node, _ field: String = "") {
+    mutating func learn(_ node: Node, _ field: String = "") {
         switch node.value {
         case .string(let text) where ["beforeDelete", "prefix"].contains(field):
             // Shorter ones are part of every word; where they are quoted or a field, they go all the same.

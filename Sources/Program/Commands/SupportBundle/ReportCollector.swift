@@ -1,27 +1,27 @@
 internal import AsyncHTTPClient
-package import Client
+internal import Client
 internal import NIOCore
 internal import NIOHTTP1
-package import Platform
+internal import Platform
 internal import Resources
 
 /// Asks a controller, and members where they let, for all that a report has. What does not come in time is left out.
-package struct ReportCollector: Sendable {
-    package let client: ControllerClient
-    package let name: String
-    package let now: Timestamp
+struct ReportCollector: Sendable {
+    let client: ControllerClient
+    let name: String
+    let now: Timestamp
 
     /// Who waits for help does not wait for each of the things that hang.
     private let end = ContinuousClock.now + .seconds(110)
     private static let timeout: Duration = .seconds(20)
 
-    package init(client: ControllerClient, name: String, now: Timestamp) {
+    init(client: ControllerClient, name: String, now: Timestamp) {
         self.client = client
         self.name = name
         self.now = now
     }
 
-    package func collect() async throws -> ReportContents {
+    func collect() async throws -> ReportContents {
         let cluster: EtcdCluster
         do {
             cluster = try await self.inTime { try await self.client.get(EtcdCluster.self, self.name) }

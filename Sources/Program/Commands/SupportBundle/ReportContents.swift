@@ -1,33 +1,33 @@
-package import Platform
+internal import Platform
 
 /// The files of a report, without what nobody but their owner may see.
-package struct ReportContents: Sendable {
-    package let cluster: String
+struct ReportContents: Sendable {
+    let cluster: String
     let redaction: Redaction
-    package private(set) var files: [(name: String, text: String)] = []
+    private(set) var files: [(name: String, text: String)] = []
     /// What could not be had, and why.
-    package private(set) var missing: [String] = []
+    private(set) var missing: [String] = []
     /// What a person should act on.
     private var summary: [String] = []
 
-    package init(cluster: String, redaction: Redaction) {
+    init(cluster: String, redaction: Redaction) {
         self.cluster = cluster
         self.redaction = redaction
     }
 
     /// - Parameter lines: None where all is well.
-    package mutating func setSummary(_ lines: [String]) { self.summary = lines.map(self.redaction.text) }
+    mutating func setSummary(_ lines: [String]) { self.summary = lines.map(self.redaction.text) }
 
-    package mutating func addObjects(_ name: String, _ objects: [Node]) {
+    mutating func addObjects(_ name: String, _ objects: [Node]) {
         guard !objects.isEmpty else { return }
         self.files.append((name, objects.map { self.redaction.object($0).yaml() }.joined(separator: "---\n")))
     }
 
-    package mutating func addText(_ name: String, _ lines: [String]) {
+    mutating func addText(_ name: String, _ lines: [String]) {
         self.files.append((name, lines.map { self.redaction.text($0) + "\n" }.joined()))
     }
 
-    package mutating func addLog(_ name: String, _ text: String) {
+    mutating func addLog(_ name: String, _ text: String) {
         if !text.isEmpty { self.files.append((name, self.redaction.log(text))) }
     }
 
@@ -35,7 +35,7 @@ package struct ReportContents: Sendable {
     /// - Parameter namespace: Nil where all are of the cluster.
     /// - Returns: What the report has of them.
     @discardableResult
-    package mutating func addMetrics(_ name: String, _ text: String, namespace: String? = nil) -> String {
+    mutating func addMetrics(_ name: String, _ text: String, namespace: String? = nil) -> String {
         let lines = text.split(separator: "\n").filter { line in
             guard let namespace, !line.hasPrefix("#"), line.contains("cluster=\"") else { return true }
             // Of the controller's, those of other clusters are no business of who helps with this one.
@@ -46,9 +46,9 @@ package struct ReportContents: Sendable {
         return text
     }
 
-    package mutating func miss(_ what: String, _ why: String) { self.missing.append(self.redaction.text("\(what): \(why)")) }
+    mutating func miss(_ what: String, _ why: String) { self.missing.append(self.redaction.text("\(what): \(why)")) }
 
-    package static let removed = """
+    static let removed = """
         Redacted: etcd keys and values, users, passwords, tokens, private keys, and anything that looks like one. They are \
         replaced with \(Redaction.mark).
         Not redacted: names of clusters, members and hosts, labels, addresses, and file paths.
@@ -84,7 +84,7 @@ package struct ReportContents: Sendable {
     }
 
     /// One `.tar.gz` with all of it.
-    package func archive(at time: Timestamp) -> [UInt8] {
+    func archive(at time: Timestamp) -> [UInt8] {
         var archive = TarArchive(time: time.seconds)
         archive.add("report/README.txt", Array(self.overview(at: time).utf8))
         for file in self.files { archive.add("report/\(file.name)", Array(file.text.utf8)) }
@@ -92,15 +92,15 @@ package struct ReportContents: Sendable {
     }
 
     /// Of each member's log, the last lines, and no more bytes than this.
-    package static let logLines = 5_000
-    package static let logBytes = 4 << 20
+    static let logLines = 5_000
+    static let logBytes = 4 << 20
 
-    package static func logFile(_ member: String, isPrevious: Bool) -> String {
+    static func logFile(_ member: String, isPrevious: Bool) -> String {
         "logs/\(member.suffix(70))\(isPrevious ? ".previous" : "").log"
     }
 
     /// The last lines that have room.
-    package static func end(of text: String) -> String {
+    static func end(of text: String) -> String {
         guard text.utf8.count > self.logBytes else { return text }
         let end = text.utf8.suffix(self.logBytes)
         return String(decoding: end.drop { $0 != UInt8(ascii: "\n") }.dropFirst(), as: UTF8.self)

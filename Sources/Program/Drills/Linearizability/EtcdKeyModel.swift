@@ -1,15 +1,15 @@
 /// One key of etcd that is put and read, and never deleted, while others may write other keys. No two puts have the same value.
 ///
 /// The order of puts follows from their revisions, so that few others are ever tried.
-package struct EtcdKeyModel<Key: Hashable & Sendable, Value: Hashable & Sendable>: SequentialModel {
+struct EtcdKeyModel<Key: Hashable & Sendable, Value: Hashable & Sendable>: SequentialModel {
     /// The key as it is stored.
-    package struct Row: Hashable, Sendable {
-        package var value: Value
-        package var createRevision: Int64
-        package var modRevision: Int64
-        package var version: Int64
+    struct Row: Hashable, Sendable {
+        var value: Value
+        var createRevision: Int64
+        var modRevision: Int64
+        var version: Int64
 
-        package init(value: Value, createRevision: Int64, modRevision: Int64, version: Int64) {
+        init(value: Value, createRevision: Int64, modRevision: Int64, version: Int64) {
             self.value = value
             self.createRevision = createRevision
             self.modRevision = modRevision
@@ -17,7 +17,7 @@ package struct EtcdKeyModel<Key: Hashable & Sendable, Value: Hashable & Sendable
         }
 
         /// The row that a put leaves.
-        package init(_ value: Value, over previous: Row?, at revision: Int64) {
+        init(_ value: Value, over previous: Row?, at revision: Int64) {
             self.value = value
             self.createRevision = previous?.createRevision ?? revision
             self.modRevision = revision
@@ -26,11 +26,11 @@ package struct EtcdKeyModel<Key: Hashable & Sendable, Value: Hashable & Sendable
     }
 
     /// What is done to a key.
-    package enum Input: Hashable, Sendable {
+    enum Input: Hashable, Sendable {
         case get(Key)
         case put(Key, Value)
 
-        package var key: Key {
+        var key: Key {
             switch self {
             case .get(let key), .put(let key, _): key
             }
@@ -38,32 +38,27 @@ package struct EtcdKeyModel<Key: Hashable & Sendable, Value: Hashable & Sendable
     }
 
     /// What comes of it.
-    package struct Output: Hashable, Sendable {
+    struct Output: Hashable, Sendable {
         /// What a get returned, or what a put with `prevKv` replaced.
-        package var found: Row?
+        var found: Row?
         /// The store's revision; that of a put is its own.
-        package var revision: Int64
-
-        package init(found: Row?, revision: Int64) {
-            self.found = found
-            self.revision = revision
-        }
+        var revision: Int64
     }
 
-    package let initialState: Row?
+    let initialState: Row?
     private let rows: [Value: Row]
     private let versions: Set<Int64>
 
     /// - Parameters:
     ///   - row: The key when the history begins.
     ///   - rows: All that anybody saw of the key, by value. It settles which puts of unknown outcome took effect, and when.
-    package init(from row: Row? = nil, rows: [Value: Row] = [:]) {
+    init(from row: Row? = nil, rows: [Value: Row] = [:]) {
         self.initialState = row
         self.rows = rows
         self.versions = Set(rows.values.map(\.version))
     }
 
-    package func step(_ state: Row?, _ input: Input, _ output: Output?) -> Row?? {
+    func step(_ state: Row?, _ input: Input, _ output: Output?) -> Row?? {
         if let output, output.found != state { return nil }
         guard case .put(_, let value) = input else { return .some(state) }
         guard let revision = output?.revision else { return self.unanswered(value, over: state) }
@@ -84,22 +79,22 @@ package struct EtcdKeyModel<Key: Hashable & Sendable, Value: Hashable & Sendable
         return isNext ? .some(row) : nil
     }
 
-    package func isReadOnly(_ input: Input, _ output: Output?) -> Bool {
+    func isReadOnly(_ input: Input, _ output: Output?) -> Bool {
         if case .get = input { true } else { false }
     }
 
     /// Versions only rise.
-    package func isTooLate(_ state: Row?, _ input: Input, _ output: Output, before others: () -> [Input]) -> Bool {
+    func isTooLate(_ state: Row?, _ input: Input, _ output: Output, before others: () -> [Input]) -> Bool {
         (output.found?.version ?? 0) < (state?.version ?? 0)
     }
 
-    package func partition(of input: Input) -> Key { input.key }
+    func partition(of input: Input) -> Key { input.key }
 }
 
 extension EtcdKeyModel {
     /// Whether all operations were answered, and are linearizable in the order that the versions they found tell: there is no
     /// other, so that no search is needed.
-    package func explainsInOrder(_ operations: [ClientOperation<Input, Output>]) -> Bool {
+    func explainsInOrder(_ operations: [ClientOperation<Input, Output>]) -> Bool {
         func place(_ operation: ClientOperation<Input, Output>) -> (Int64, Int, Int) {
             (operation.output?.found?.version ?? 0, self.isReadOnly(operation.input, nil) ? 0 : 1, operation.invoked)
         }

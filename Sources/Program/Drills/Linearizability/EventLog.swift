@@ -4,15 +4,15 @@ package import EtcdWire
 /// the log on disk does; or of some keys alone.
 package struct EventLog: Sendable {
     /// In the order of revisions; of a whole log no revision between the first and the last is missing.
-    package private(set) var revisions: [Revision] = []
+    private(set) var revisions: [Revision] = []
     private let isWhole: Bool
     /// What each key was after each change of it, in the order of revisions; nil where it was deleted.
     private var versions: [[UInt8]: [(revision: Int64, row: KeyValue?)]] = [:]
 
     /// One revision, and the changes that it consists of in their order. They have no `prevKv`.
-    package struct Revision: Sendable, Hashable {
-        package var number: Int64
-        package var events: [WatchEvent]
+    struct Revision: Sendable, Hashable {
+        var number: Int64
+        var events: [WatchEvent]
     }
 
     /// - Parameters:
@@ -35,7 +35,7 @@ package struct EventLog: Sendable {
     }
 
     /// The key as it was before a revision; nil when it was not there.
-    package func row(of key: [UInt8], before revision: Int64) -> KeyValue? {
+    func row(of key: [UInt8], before revision: Int64) -> KeyValue? {
         let versions = self.versions[key] ?? []
         let index = versions.partitioningIndex { $0.revision >= revision }
         return index == 0 ? nil : versions[index - 1].row

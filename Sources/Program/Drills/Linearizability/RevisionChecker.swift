@@ -9,7 +9,7 @@ package enum RevisionChecker {
         package var kind: Kind
         /// Indices in the history: what came first, and what does not go with it.
         package var earlier: Int
-        package var later: Int
+        var later: Int
         package var description: String
 
         /// What was broken.

@@ -1,4 +1,4 @@
-package import EtcdWire
+internal import EtcdWire
 
 /// Checks what a watch delivered against all that was written.
 package struct WatchChecker: Sendable {
@@ -132,7 +132,7 @@ package struct WatchChecker: Sendable {
 
 extension WatchCreateRequest {
     /// Whether the watch is to deliver an event.
-    package func selects(_ event: WatchEvent) -> Bool {
+    func selects(_ event: WatchEvent) -> Bool {
         let key = event.kv.key
         let isWithin =
             switch self.rangeEnd {

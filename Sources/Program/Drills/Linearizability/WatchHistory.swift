@@ -12,7 +12,7 @@ package struct WatchHistory: Sendable {
 }
 
 /// What etcd promises of a watch, and what it delivers.
-package enum WatchGuarantee: String, Sendable, Hashable, CaseIterable {
+enum WatchGuarantee: String, Sendable, Hashable, CaseIterable {
     /// Events come in the order of their revisions.
     case ordered
     /// No event comes twice.
@@ -35,7 +35,7 @@ package enum WatchGuarantee: String, Sendable, Hashable, CaseIterable {
 
 /// A promise that a watch broke.
 package struct WatchViolation: Sendable, Hashable, CustomStringConvertible {
-    package var guarantee: WatchGuarantee
+    var guarantee: WatchGuarantee
     /// Where it showed.
     package var revision: Int64
     package var what: String

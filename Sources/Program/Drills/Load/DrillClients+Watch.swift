@@ -1,6 +1,6 @@
 internal import EtcdWire
 internal import Platform
-package import Resources
+internal import Resources
 internal import Synchronization
 
 extension DrillClients {
@@ -60,7 +60,7 @@ extension DrillClients {
     /// series, lost writes, violations, and of each step what was measured and its objectives. The steps must be there, with
     /// their times. A cluster that does not answer fails the report.
     /// - Throws: `CancellationError`, and nothing else.
-    package func judge(_ report: inout DrillReport, objectives: DrillObjectives, endpoints: [String]) async throws {
+    func judge(_ report: inout DrillReport, objectives: DrillObjectives, endpoints: [String]) async throws {
         await self.stop()
         self.use(endpoints)
         let remaining = try await self.remaining(at: endpoints)

@@ -1,13 +1,13 @@
-package import EtcdWire
-package import Platform
-package import Resources
+internal import EtcdWire
+internal import Platform
+internal import Resources
 internal import Synchronization
 
 /// Clients that write, read and watch under a prefix of their own, at a steady rate, and remember what they saw.
 ///
 /// Each client has a few requests in flight at most, which begin one after the other: so the end of an outage shows within a
 /// fraction of a second, though a request that hangs is given up only after a whole one.
-package final class DrillClients: Sendable {
+final class DrillClients: Sendable {
     /// How long a request may take.
     static let timeout = Duration.seconds(1)
     /// How much of a delay of its own a client catches up with.
@@ -50,7 +50,7 @@ package final class DrillClients: Sendable {
     /// - Parameters:
     ///   - prefix: Below it there is nothing yet, and nobody else writes.
     ///   - seed: Of the choice of keys.
-    package init(_ connector: any EtcdConnector, load: DrillLoad, prefix: String, clock: any WallClock, seed: UInt64) {
+    init(_ connector: any EtcdConnector, load: DrillLoad, prefix: String, clock: any WallClock, seed: UInt64) {
         self.connector = connector
         self.load = load
         self.clock = clock
@@ -63,12 +63,12 @@ package final class DrillClients: Sendable {
     }
 
     /// Time since the clients were made: the time base of the whole report.
-    package var elapsed: Duration { self.clock.uptime() - self.start }
+    var elapsed: Duration { self.clock.uptime() - self.start }
 
     var now: Int { Int(self.elapsed.nanoseconds) }
 
     /// Where members are now; called often while members come and go.
-    package func use(_ endpoints: [String]) {
+    func use(_ endpoints: [String]) {
         guard !endpoints.isEmpty else { return }
         self.state.withLock { state in
             guard state.endpoints != endpoints else { return }
@@ -80,13 +80,13 @@ package final class DrillClients: Sendable {
     /// The cluster goes on from older data on purpose, such as after a restore: what follows is judged by itself, beginning
     /// with what is there.
     /// - Parameter moment: Writes acknowledged after it are not expected to be there; nil when all are.
-    package func beginEpoch(keepingWritesUntil moment: Duration?) {
+    func beginEpoch(keepingWritesUntil moment: Duration?) {
         let epoch = LoadHistory.Epoch(start: self.now, kept: moment.map { Int($0.nanoseconds) } ?? .max)
         self.state.withLock { $0.history.epochs.append(epoch) }
     }
 
     /// Runs until the task is cancelled or ``stop()``.
-    package func run() async {
+    func run() async {
         let task = self.work.withLock { work in
             if work.task == nil, !work.isOver { work.task = Task { await self.runAll() } }
             return work.task
@@ -99,7 +99,7 @@ package final class DrillClients: Sendable {
     }
 
     /// Ends the load. Requests in flight are given up.
-    package func stop() async {
+    func stop() async {
         let task = self.work.withLock { work in
             work.isOver = true
             return work.task

@@ -10,7 +10,7 @@ internal import KubernetesClient
 internal import KubernetesOperator
 package import Logging
 internal import Network
-package import Platform
+internal import Platform
 internal import Recovery
 internal import Resources
 internal import Runtimes
@@ -284,7 +284,7 @@ package enum Controller {
     /// Describes what `--recover` finds, also on hosts that have joined this controller. It changes nothing.
     /// - Returns: Why the search failed; nil if it did not.
     @inline(never)
-    package static func preview(
+    static func preview(
         _ recovery: RecoveryRun, _ options: RunOptions, log: Logger, show: ([String]) -> Void
     ) async throws -> CommandError? {
         let (clock, connector) = (SystemClock(), GRPCConnector())

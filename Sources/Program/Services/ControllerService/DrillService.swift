@@ -18,7 +18,7 @@ package struct DrillEnvironment: Sendable {
     /// An address of the API that needs no certificate, as `--server` takes it.
     package let server: String
     /// Where relative paths of specs start.
-    package let baseDirectory: String
+    let baseDirectory: String
     package let runtime: any Runtime
     package let authorities: any CertificateReader
     package let metrics: DrillMetrics

@@ -22,7 +22,7 @@ package struct Zones: Sendable {
     }
 
     /// Nil when there is no zone of that name. UTC needs no file.
-    package func rules(_ name: String) -> ZoneRules? {
+    func rules(_ name: String) -> ZoneRules? {
         if name == "UTC" || name == "Etc/UTC" { return .utc }
         guard name.split(separator: "/").allSatisfy({ $0 != ".." && $0 != "." }) else { return nil }
         guard let file = try? self.disk.open("\(self.directory)/\(name)", .read) else { return nil }

@@ -8,7 +8,7 @@ internal import StateStore
 internal import Workers
 
 /// A cluster whose record was found, and what is known of it.
-package struct LostCluster: Sendable {
+struct LostCluster: Sendable {
     /// With the status that the record has of it.
     var cluster: EtcdCluster
     var record: ClusterRecord
@@ -21,11 +21,11 @@ package struct LostCluster: Sendable {
     /// The store that its record names, if it is to use ``store`` instead.
     var originalStore: BackupLocation?
     /// How it gets a new CA; nil if it keeps its CA.
-    package var newAuthority: NewAuthority?
+    var newAuthority: NewAuthority?
     /// Why it cannot be taken over; nil where it can.
     var obstacle: String?
 
-    package enum NewAuthority: Hashable {
+    enum NewAuthority: Hashable {
         /// Members learn to trust the new CA while they run. Until then the controller presents this certificate of a member,
         /// with its key, in PEM.
         case rotated(identity: String)
@@ -152,7 +152,7 @@ extension LostCluster {
     /// - Parameters:
     ///   - own: What the controller writes for itself, one place each.
     ///   - approval: The command that takes them over.
-    package static func report(_ clusters: [LostCluster], own: [String], approval: String) -> [String] {
+    static func report(_ clusters: [LostCluster], own: [String], approval: String) -> [String] {
         guard !clusters.isEmpty else { return [] }
         var lines: [String] = []
         for cluster in clusters {

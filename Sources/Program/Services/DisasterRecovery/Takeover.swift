@@ -1,38 +1,38 @@
 internal import Agents
-package import Backups
+internal import Backups
 internal import ClusterState
-package import EtcdWire
+internal import EtcdWire
 internal import Network
-package import Platform
-package import Resources
-package import Runtimes
+internal import Platform
+internal import Resources
+internal import Runtimes
 internal import StateStore
 internal import Workers
 
 /// `quorate run --recover`: finds clusters whose controller lost its memory, and goes on with them.
-package struct Takeover: Sendable {
+struct Takeover: Sendable {
     /// Where clusters' directories may be.
-    package var directories: [String]
+    var directories: [String]
     /// Backup stores that may have records.
-    package var stores: [BackupLocation]
-    package var keyFile: String
+    var stores: [BackupLocation]
+    var keyFile: String
     /// Whether clusters get another authority where the key of theirs is lost.
-    package var replacesAuthorities = false
-    package var runtime: any Runtime
-    package var buckets: any BackupStores
+    var replacesAuthorities = false
+    var runtime: any Runtime
+    var buckets: any BackupStores
     /// With the members' files on machines that have joined.
-    package var disk: any Disk
-    package var clock: any WallClock
+    var disk: any Disk
+    var clock: any WallClock
     /// The clusters that the user named; empty for all.
-    package var names: [String] = []
+    var names: [String] = []
     /// Clusters as their specs have them. If `stores` is empty, their own stores are searched for lost clusters of their names.
-    package var specs: [EtcdCluster] = []
+    var specs: [EtcdCluster] = []
     /// The S3 endpoint that the environment or the AWS profile gives a bucket without one; empty for AWS.
-    package var defaultEndpoint: @Sendable (S3Location) -> String
+    var defaultEndpoint: @Sendable (S3Location) -> String
     /// Is told what a takeover waits for.
-    package var onWait: @Sendable (String) -> Void = { _ in }
+    var onWait: @Sendable (String) -> Void = { _ in }
 
-    package init(
+    init(
         directories: [String], stores: [BackupLocation], keyFile: String, replacesAuthorities: Bool = false,
         runtime: any Runtime,
         buckets: any BackupStores, disk: any Disk, clock: any WallClock, names: [String] = [], specs: [EtcdCluster] = [],
@@ -57,7 +57,7 @@ package struct Takeover: Sendable {
 
     /// Looks for clusters, and changes nothing.
     /// - Throws: If none is found.
-    package func find() async throws(CommandError) -> [LostCluster] {
+    func find() async throws(CommandError) -> [LostCluster] {
         var found = try await self.besideMembers(below: self.directories)
         let running = Set(found.filter { $0.members?.isEmpty == false }.map(\.name))
         let (stored, searched) = try await Self.thread.run { () throws(CommandError) in
@@ -162,7 +162,7 @@ package struct Takeover: Sendable {
     }
 
     /// The clusters, with what this controller's memory has against them. Changes nothing.
-    package func known(_ clusters: [LostCluster], to client: any StoreClient) async throws(CommandError) -> [LostCluster] {
+    func known(_ clusters: [LostCluster], to client: any StoreClient) async throws(CommandError) -> [LostCluster] {
         var clusters = clusters
         for index in clusters.indices where clusters[index].obstacle == nil {
             do throws(ObjectStoreError) {
@@ -179,7 +179,7 @@ package struct Takeover: Sendable {
     /// Writes the clusters into the store of this controller, which then goes on with them. Whoever had them before finds the
     /// new term beside their members, and changes nothing more.
     /// - Returns: What was done: a sentence each.
-    package func take(_ clusters: [LostCluster], into client: any StoreClient) async throws(CommandError) -> [String] {
+    func take(_ clusters: [LostCluster], into client: any StoreClient) async throws(CommandError) -> [String] {
         let objects = ObjectStore(client)
         var remarks: [String] = []
         for lost in try await self.askingFormerControllers(try await self.known(clusters, to: client)) {
@@ -313,7 +313,7 @@ package struct Takeover: Sendable {
 extension EtcdCluster {
     /// Whether no member of it ever ran. A controller that was started without its state makes such a cluster of a spec file:
     /// it waits because of the lost cluster's backups, or finds its members' directories taken.
-    package var hasNeverStarted: Bool {
+    var hasNeverStarted: Bool {
         self.status.clusterID == nil && self.status.members.allSatisfy { $0.id.isEmpty && $0.pid == nil }
     }
 }

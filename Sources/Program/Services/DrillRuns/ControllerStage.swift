@@ -161,8 +161,8 @@ package struct ControllerStage: DrillStage {
 }
 
 /// What a controller's log, in JSON lines, says of its decisions.
-package enum ControllerLog {
-    package static func decisions(in bytes: [UInt8], since time: Timestamp) -> [ControllerDecision] {
+enum ControllerLog {
+    static func decisions(in bytes: [UInt8], since time: Timestamp) -> [ControllerDecision] {
         bytes.split(separator: UInt8(ascii: "\n")).compactMap { line in
             guard let node = try? Node.read(json: Array(line)), let message = node["msg"]?.string, node["cluster"] != nil,
                 let when = node["ts"]?.string.flatMap({ Timestamp(rfc3339: $0) }), when >= time

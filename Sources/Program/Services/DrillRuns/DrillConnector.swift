@@ -1,9 +1,9 @@
-package import Client
+internal import Client
 internal import ClusterState
 package import EtcdWire
 internal import Network
-package import Platform
-package import Resources
+internal import Platform
+internal import Resources
 internal import StateStore
 internal import Synchronization
 package import Workers
@@ -36,7 +36,7 @@ package final class DrillConnector: EtcdConnector {
     package func close() async { await self.base.close() }
 
     /// Sees to it that members let the drill's clients in.
-    package func prepare(for cluster: EtcdCluster, _ client: ControllerClient, now: Timestamp) async throws {
+    func prepare(for cluster: EtcdCluster, _ client: ControllerClient, now: Timestamp) async throws {
         let user = try await self.login(for: cluster)
         guard let tls = cluster.effective.spec.tls, cluster.status.tls?.authorities.isEmpty == false || tls.client != nil else {
             guard let user else { return }

@@ -16,9 +16,9 @@ package enum DrillCopy {
         package var uri: String?
         /// In words.
         package var text: String
-        package var sizeBytes: Int64 = 0
+        var sizeBytes: Int64 = 0
         /// See ``DrillReport/subject``.
-        package var subject = "on an empty copy"
+        var subject = "on an empty copy"
     }
 
     /// Runs a controller until it is cancelled.

@@ -23,7 +23,7 @@ package struct DrillDirectory: Sendable {
 
     package var data: String { "\(self.path)/data" }
     package var spec: String { "\(self.path)/spec.yaml" }
-    package var socket: String { "unix:\(self.path)/quorate.sock" }
+    var socket: String { "unix:\(self.path)/quorate.sock" }
     package var controller: String { "\(self.path)/controller" }
     package var log: String { "\(self.controller)/controller.log" }
 

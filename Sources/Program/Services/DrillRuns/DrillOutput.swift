@@ -2,7 +2,7 @@ package import Client
 package import Drills
 internal import NIOHTTP1
 package import Platform
-package import Resources
+internal import Resources
 internal import Synchronization
 
 /// A finished drill as it is shown, whether it ran in this process or in the controller.
@@ -64,14 +64,14 @@ extension DrillOutput {
 }
 
 /// The output of the latest drills that this controller ran. It is kept only in memory.
-package final class DrillOutputs: Sendable {
+final class DrillOutputs: Sendable {
     private static let maxCount = 20
 
     /// Oldest first.
     private let entries = Mutex<[(drills: [ResourceIdentity], output: DrillOutput)]>([])
 
     /// Starts the output of a run, which is also that of its scheduled drill.
-    package func begin(_ record: DrillRecord) {
+    func begin(_ record: DrillRecord) {
         let drills = [record.name, record.template].compactMap(\.self).map {
             ResourceIdentity(kind: EtcdDrill.kind, namespace: record.server.namespace ?? "default", name: $0)
         }
@@ -79,13 +79,13 @@ package final class DrillOutputs: Sendable {
     }
 
     /// Changes the output that was begun last. Drills run one at a time.
-    package func update(_ change: (inout DrillOutput) -> Void) {
+    func update(_ change: (inout DrillOutput) -> Void) {
         self.entries.withLock { entries in
             if let last = entries.indices.last { change(&entries[last].output) }
         }
     }
 
-    package func output(of drill: ResourceIdentity) -> DrillOutput? {
+    func output(of drill: ResourceIdentity) -> DrillOutput? {
         self.entries.withLock { entries in entries.last { $0.drills.contains(drill) }?.output }
     }
 }

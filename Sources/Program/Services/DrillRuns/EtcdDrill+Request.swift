@@ -1,4 +1,4 @@
-package import Platform
+internal import Platform
 package import Resources
 
 extension EtcdDrill {
@@ -9,13 +9,13 @@ extension EtcdDrill {
     }
 
     /// When a request for a drill expires. It is absolute, so an object that is restored from a backup does not run again.
-    package var requestExpiry: Timestamp? {
+    var requestExpiry: Timestamp? {
         get { self.metadata.annotations[RequestAnnotation.runBefore].flatMap { Timestamp(rfc3339: $0) } }
         set { self.metadata.annotations[RequestAnnotation.runBefore] = newValue?.description }
     }
 
     /// Asks the controller to run a drill that has no schedule, once.
-    package var requestedTarget: Target? {
+    var requestedTarget: Target? {
         get { self.metadata.annotations[RequestAnnotation.run].flatMap { Target(rawValue: $0) } }
         set { self.metadata.annotations[RequestAnnotation.run] = newValue?.rawValue }
     }

@@ -61,25 +61,25 @@ package struct ServiceManager: Sendable {
 }
 
 /// Notifies systemd when all servers are ready, and when the program starts to shut down.
-package final class ServiceNotifier: Service {
+final class ServiceNotifier: Service {
     private let manager: ServiceManager
     private let awaited: Atomic<Int>
     private let warn: @Sendable (String) -> Void
 
     /// - Parameter servers: How many there are. Each calls ``serverRuns()`` once.
-    package init(_ manager: ServiceManager, servers: Int, warn: @escaping @Sendable (String) -> Void) {
+    init(_ manager: ServiceManager, servers: Int, warn: @escaping @Sendable (String) -> Void) {
         self.awaited = Atomic(servers)
         self.manager = manager
         self.warn = warn
     }
 
-    package func serverRuns() {
+    func serverRuns() {
         let left = self.awaited.subtract(1, ordering: .acquiringAndReleasing).newValue
         if left == 0 { self.manager.tell(.ready, warn: self.warn) }
     }
 
     /// Services end in reverse order: as the last of its group it speaks before the others end.
-    package func run() async throws {
+    func run() async throws {
         try? await gracefulShutdown()
         self.manager.tell(.stopping, warn: self.warn)
     }

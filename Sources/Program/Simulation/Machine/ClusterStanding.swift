@@ -1,48 +1,48 @@
 internal import EtcdWire
 internal import MemberCore
 package import Platform
-package import Runtimes
+internal import Runtimes
 internal import Store
 
 /// How a cluster stands: what is on the machine, and what its members have agreed on, read from the members themselves.
 package struct ClusterStanding: Sendable, Hashable {
     package struct Node: Sendable, Hashable {
         package var name: String
-        package var isRunning: Bool
+        var isRunning: Bool
         /// It runs and answers nobody.
-        package var isHung: Bool
-        package var data: DataState
+        var isHung: Bool
+        var data: DataState
         package var engine: EngineType
         /// Of its last run; 0 where there was none.
         package var clusterID: UInt64
-        package var memberID: UInt64
+        var memberID: UInt64
         /// Whether it responds, and its database fills the quota that it was started with.
         var isOverQuota = false
     }
 
     /// What the member says that has applied most of one cluster's log.
-    package struct Agreement: Sendable, Hashable {
-        package var clusterID: UInt64
-        package var voters: [UInt64]
-        package var learners: [UInt64]
-        package var removed: [UInt64]
-        package var revision: Int64
-        package var hasAlarms: Bool
+    struct Agreement: Sendable, Hashable {
+        var clusterID: UInt64
+        var voters: [UInt64]
+        var learners: [UInt64]
+        var removed: [UInt64]
+        var revision: Int64
+        var hasAlarms: Bool
         /// Whether a majority of the voters runs.
-        package var isQuorate: Bool
+        var isQuorate: Bool
     }
 
     /// Sorted by name.
-    package var nodes: [Node] = []
+    var nodes: [Node] = []
     /// Of clusters of which a member runs.
-    package var agreements: [Agreement] = []
+    var agreements: [Agreement] = []
     /// File names.
     package var snapshots: [String] = []
     var hasLeader = false
 
     package subscript(name: String) -> Node? { self.nodes.first { $0.name == name } }
     /// The cluster that serves.
-    package var quorate: Agreement? { self.agreements.last(where: \.isQuorate) }
+    var quorate: Agreement? { self.agreements.last(where: \.isQuorate) }
 }
 
 extension Machine {

@@ -255,7 +255,7 @@ actor Machine {
 package struct MachineOptions: Sendable, Hashable {
     package var seed: UInt64
     /// Whether the network between members loses, repeats and delays nothing.
-    package var isCalm = true
+    var isCalm = true
 
     package init(seed: UInt64 = 1) {
         self.seed = seed

@@ -23,15 +23,15 @@ package struct MemberSimulation {
     package struct Options: Sendable, Hashable {
         package var seed: UInt64
         package var members: Int
-        package var clients = 4
+        var clients = 4
         /// Virtual time of the chaos.
-        package var chaos: Duration = .seconds(20)
+        var chaos: Duration = .seconds(20)
         /// Whether members sync their logs. Without it the simulation must fail: that is how it is known to look.
         package var syncs = true
         /// Whether clients hold leases, in place of those that write and read.
-        package var holdsLeases: Bool
+        var holdsLeases: Bool
         /// Whether members go to another release of etcd and back all the while.
-        package var changesReleases = false
+        var changesReleases = false
         /// Whether every sync of some or all members takes a large part of an election timeout.
         let hasSlowDisks: Bool
 
@@ -52,17 +52,17 @@ package struct MemberSimulation {
         /// What was promised and not kept; empty when all is well.
         package var violations: [String] = []
         /// The same for the same seed, whatever the machine.
-        package var trace: UInt64 = 0
+        var trace: UInt64 = 0
         package var requests = 0
-        package var acknowledged = 0
+        var acknowledged = 0
         package var crashes = 0
         /// How often a member ended because its disk was full, or a sync failed.
-        package var diskFailures = 0
-        package var snapshotsSent = 0
-        package var leaders = 0
+        var diskFailures = 0
+        var snapshotsSent = 0
+        var leaders = 0
         /// How often all members went to another release.
-        package var releases = 0
-        package var revision: Int64 = 0
+        var releases = 0
+        var revision: Int64 = 0
         /// How long the cluster ran by its own clocks.
         package var virtual = Duration.zero
         /// Histories whose check was given up.

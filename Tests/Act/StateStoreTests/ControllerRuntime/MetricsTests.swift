@@ -1,5 +1,5 @@
 import Platform
-import StateStore
+@testable import StateStore
 import Synchronization
 import Testing
 

@@ -1,7 +1,7 @@
 import EtcdFiles
 import EtcdWire
 import Platform
-import StateStore
+@testable import StateStore
 import Synchronization
 import TestSupport
 import Testing

@@ -1,6 +1,6 @@
 import EtcdWire
 import Platform
-import StateStore
+@testable import StateStore
 import Synchronization
 import TestSupport
 import Testing

@@ -10,7 +10,7 @@ import Store
 import Synchronization
 import TestSupport
 import Testing
-import Workers
+@testable import Workers
 
 @testable import ClusterState
 @testable import Controller

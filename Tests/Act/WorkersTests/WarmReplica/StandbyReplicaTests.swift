@@ -6,7 +6,7 @@ import Resources
 import StateStore
 import TestSupport
 import Testing
-import Workers
+@testable import Workers
 
 @testable import ClusterState
 @testable internal import ExecutorFixtures

@@ -1,4 +1,4 @@
-internal import Backups
+@testable internal import Backups
 internal import Codecs
 internal import Platform
 internal import Testing

@@ -2,7 +2,7 @@ import Backups
 import EtcdFiles
 import EtcdWire
 import Platform
-import Recovery
+@testable import Recovery
 import Testing
 
 /// The count of live keys, which keeps no set of keys, against one that does: over random histories with random compactions,

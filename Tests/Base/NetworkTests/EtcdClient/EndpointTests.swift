@@ -1,5 +1,5 @@
 import EtcdWire
-import Network
+@testable import Network
 import Testing
 
 @Suite struct EndpointTests {

@@ -1,5 +1,5 @@
 internal import Glibc
-import Platform
+@testable import Platform
 import Testing
 
 @Suite(.serialized) struct ZoneTests {

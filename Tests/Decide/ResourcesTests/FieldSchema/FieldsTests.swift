@@ -1,5 +1,5 @@
 import Platform
-import Resources
+@testable import Resources
 import Testing
 
 @Suite struct FieldsTests {

@@ -1,4 +1,4 @@
-import EtcdFiles
+@testable import EtcdFiles
 import Platform
 import TestSupport
 import Testing

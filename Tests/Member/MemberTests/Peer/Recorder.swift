@@ -39,7 +39,7 @@ final class Recorder: Sendable {
     init(before target: Int) throws {
         let listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard listener >= 0 else { throw TestSupportError("socket: errno \(errno)") }
-        var address = Self.address(port: 0)
+        var address = Loopback.address(port: 0)
         var length = socklen_t(MemoryLayout<sockaddr_in>.size)
         let result = unsafe withUnsafeMutablePointer(to: &address) { pointer in
             unsafe pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { pointer in
@@ -52,7 +52,7 @@ final class Recorder: Sendable {
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         self.listener = listener
         self.alarm = ends[1]
-        self.port = Int(UInt16(bigEndian: address.sin_port))
+        self.port = Loopback.port(of: address)
         self.target = target
         let wake = ends[0]
         startThread(named: "recorder") { [self] in self.run(wake) }
@@ -92,7 +92,7 @@ final class Recorder: Sendable {
         guard client >= 0 else { return nil }
         _ = fcntl(client, F_SETFD, FD_CLOEXEC)
         let server = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-        var address = Self.address(port: self.target)
+        var address = Loopback.address(port: self.target)
         let connected = unsafe withUnsafePointer(to: &address) { pointer in
             unsafe pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { pointer in
                 unsafe connect(server, pointer, socklen_t(MemoryLayout<sockaddr_in>.size))
@@ -140,13 +140,5 @@ final class Recorder: Sendable {
     private static func close(_ link: Link) {
         Glibc.close(link.client)
         Glibc.close(link.server)
-    }
-
-    private static func address(port: Int) -> sockaddr_in {
-        var address = sockaddr_in()
-        address.sin_family = sa_family_t(AF_INET)
-        address.sin_port = UInt16(port).bigEndian
-        address.sin_addr.s_addr = UInt32(0x7F00_0001).bigEndian
-        return address
     }
 }

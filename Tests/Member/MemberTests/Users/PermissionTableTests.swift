@@ -1,5 +1,5 @@
 import EtcdWire
-import Member
+@testable import Member
 import TestSupport
 import Testing
 

@@ -1,5 +1,5 @@
 import EtcdWire
-import Raft
+@testable import Raft
 
 /// A mistake built into the members' driver, for the checker to find.
 enum PlantedBug: CaseIterable {

@@ -1,4 +1,4 @@
-import Drills
+@testable import Drills
 import EtcdWire
 import Testing
 

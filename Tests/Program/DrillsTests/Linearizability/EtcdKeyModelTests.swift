@@ -1,4 +1,4 @@
-import Drills
+@testable import Drills
 import Platform
 import Testing
 

@@ -1,4 +1,4 @@
-import Drills
+@testable import Drills
 import EtcdWire
 
 /// etcd's key-value store, the plain way: a dictionary, and a copy of it for every revision.

@@ -1,4 +1,4 @@
-internal import Drills
+@testable internal import Drills
 internal import Platform
 internal import Resources
 

@@ -1,13 +1,13 @@
-package import Backups
-package import ClusterState
-package import Platform
-package import Resources
+internal import Backups
+internal import ClusterState
+internal import Platform
+internal import Resources
 internal import Runtimes
-package import StateStore
-package import Workers
+internal import StateStore
+internal import Workers
 
 /// The checks of members that run between turns: metrics, data comparisons and database sizes.
-package struct MemberMonitor: Sendable {
+struct MemberMonitor: Sendable {
     private let members: MemberClient
     private let clock: any WallClock
     private let metrics: MetricsPoller
@@ -17,7 +17,7 @@ package struct MemberMonitor: Sendable {
     private let migrationWatch: MigrationWatch?
     private let sizeRefresher: SizeRefresher?
 
-    package init(
+    init(
         members: MemberClient, metrics: (any MetricsReader)?, workers: WorkerGroup, comparesData: Bool, refreshesSizes: Bool,
         budget: IOBudget?
     ) {
@@ -34,7 +34,7 @@ package struct MemberMonitor: Sendable {
     /// - Parameters:
     ///   - observedAt: When the observation began.
     ///   - hashSnapshots: Hashes the keys of members outside etcd. It gets their endpoints by their IDs, and a revision.
-    package func run(
+    func run(
         _ work: BackgroundWork, for cluster: EtcdCluster, _ observed: ObservedCluster, observedAt: Timestamp,
         hashSnapshots: @escaping @Sendable ([UInt64: String], Int64) async throws -> [UInt64: MemberHash]
     ) async {
@@ -58,12 +58,12 @@ package struct MemberMonitor: Sendable {
     }
 
     /// The hashes that members which are too large to scan have agreed on in about the last day, oldest first.
-    package func agreedHashes(in timeline: String) -> [MemberHash] {
+    func agreedHashes(in timeline: String) -> [MemberHash] {
         self.dataWatch?.state?.agreed.filter { $0.timeline == timeline }.map(\.hash) ?? []
     }
 
     /// Adds the last results.
-    package func addResults(of cluster: EtcdCluster, to observed: inout ObservedCluster) {
+    func addResults(of cluster: EtcdCluster, to observed: inout ObservedCluster) {
         observed.metrics = self.latestMetrics(of: observed.members, in: cluster)
         guard !cluster.status.isPassive else { return }
         observed.comparison = self.dataWatch?.state?.comparison

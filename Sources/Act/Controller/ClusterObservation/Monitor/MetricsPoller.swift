@@ -13,9 +13,9 @@ package protocol MetricsReader: Sendable {
 }
 
 /// Scrapes the metrics of a cluster's members in the background. Neither the reconciler nor another member waits for a slow one.
-package final class MetricsPoller: Sendable {
+final class MetricsPoller: Sendable {
     /// How long an answer counts.
-    package static let interval: Duration = .seconds(15)
+    static let interval: Duration = .seconds(15)
     /// How long a member may take to answer.
     static let timeout: Duration = .seconds(5)
 

@@ -58,7 +58,7 @@ package struct LiveSupervisors: Sendable {
     }
 
     /// The same supervisors, which compare members' data too.
-    package func comparingData() -> LiveSupervisors {
+    func comparingData() -> LiveSupervisors {
         var environment = self.environment
         environment.comparesData = true
         return LiveSupervisors(environment)

@@ -40,7 +40,7 @@ package struct SecretDecryption: Sendable, Hashable {
     /// Values that name a key of the configuration, but have a length that no key decrypts. Adding keys does not help.
     package private(set) var damaged: [Group: Tally] = [:]
     /// The number of readable Secrets that are not encrypted.
-    package private(set) var plaintextSecrets = 0
+    private(set) var plaintextSecrets = 0
 
     package init(configuration: EncryptionConfiguration) {
         self.configuration = configuration

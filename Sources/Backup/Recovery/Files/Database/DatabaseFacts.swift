@@ -55,19 +55,19 @@ package struct DatabaseFacts: Sendable, Hashable {
     package var isCompacting = false
     /// Rows of bucket `key`, of which tombstones.
     package var rows: Int64 = 0
-    package var tombstones: Int64 = 0
+    var tombstones: Int64 = 0
     /// Keys that live at the last revision.
     package var keys: Int64 = 0
     /// HashKV at the last revision; nil where rows cannot all be read.
     package var hashKV: UInt32?
     package var members: [MemberRecord] = []
-    package var removedMembers: [UInt64] = []
+    var removedMembers: [UInt64] = []
     package var leases: [LeaseRecord] = []
     package var alarms: [AlarmMember] = []
     package var users: [String] = []
     package var roles: [String] = []
     package var isAuthEnabled = false
-    package var authRevision: UInt64 = 0
+    var authRevision: UInt64 = 0
     package var clusterVersion: String?
     /// The version that the cluster is going back to; nil while it is not.
     package var downgradeTarget: String?

@@ -1,30 +1,30 @@
 package import Backups
 internal import EtcdFiles
-package import Platform
+internal import Platform
 
 /// The facts about a database that can be read without scanning its rows.
-package struct DatabaseSummary {
-    package var file: DatabaseFile
+struct DatabaseSummary {
+    var file: DatabaseFile
     /// The index of its source.
-    package var source: Int
-    package var index: UInt64
+    var source: Int
+    var index: UInt64
     /// 0 where it is not known, or not to be relied on.
-    package var term: UInt64
-    package var revision: Int64
-    package var compactRevision: Int64
-    package var members: [UInt64]
+    var term: UInt64
+    var revision: Int64
+    var compactRevision: Int64
+    var members: [UInt64]
     /// Former members.
-    package var removedMembers: [UInt64]
+    var removedMembers: [UInt64]
 
     /// What a manifest would say of it, without the counts of keys and rows.
-    package var contents: SnapshotContents {
+    var contents: SnapshotContents {
         SnapshotContents(
             revision: self.revision, compactRevision: self.compactRevision, raftIndex: self.index, raftTerm: self.term, keys: 0,
             rows: 0, members: self.members.map { String($0, radix: 16) })
     }
 
     /// The database of a snapshot or of a data directory.
-    package static func open(_ path: String, disk: any Disk) throws(RecoveryError) -> DatabaseSummary {
+    static func open(_ path: String, disk: any Disk) throws(RecoveryError) -> DatabaseSummary {
         guard let file = try RecoverySource.open(path, disk: disk).database,
             let summary = try DatabaseSummary(file, source: 0, disk: disk)
         else { throw RecoveryError(.damaged, path, "it holds no data") }
@@ -32,7 +32,7 @@ package struct DatabaseSummary {
     }
 
     /// Nil if nothing was ever committed to the database, as right after its member was started: the log has everything.
-    package init?(_ file: DatabaseFile, source: Int, disk: any Disk) throws(RecoveryError) {
+    init?(_ file: DatabaseFile, source: Int, disk: any Disk) throws(RecoveryError) {
         self.file = file
         self.source = source
         typealias Facts = (MetaBucket, String?, Int64, [UInt64], [UInt64])
@@ -79,7 +79,7 @@ package struct DatabaseSummary {
 
 extension DatabaseSummary {
     /// What a manifest says of its snapshot, which is the first source.
-    package init(_ snapshot: SnapshotManifest) throws(RecoveryError) {
+    init(_ snapshot: SnapshotManifest) throws(RecoveryError) {
         self.file = DatabaseFile(
             path: try snapshot.path, imageSize: SavedSnapshot.imageSize(ofFile: snapshot.sizeBytes) ?? 0, hasHash: true,
             modified: snapshot.labels.takenAt)

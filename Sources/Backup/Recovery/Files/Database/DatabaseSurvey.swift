@@ -1,14 +1,14 @@
-package import Backups
+internal import Backups
 internal import Dispatch
 internal import EtcdFiles
 internal import EtcdWire
-package import Platform
+internal import Platform
 internal import Store
 internal import Synchronization
 
 /// Reads a whole database file, and reports its contents and every damage: damage in one place does not end the survey. Very
 /// many keys take several passes, so that memory stays bounded.
-package struct DatabaseSurvey {
+struct DatabaseSurvey {
     let source: DatabaseFile
     let disk: any Disk
     let progress: ProgressReport?
@@ -20,7 +20,7 @@ package struct DatabaseSurvey {
     /// - Parameters:
     ///   - prefixDepth: Sum up sizes by this many parts of keys; nil not at all.
     ///   - needsTotals: Whether HashKV and the exact number of keys are worth another pass.
-    package static func run(
+    static func run(
         _ source: DatabaseFile, disk: any Disk, prefixDepth: Int? = nil, keyLimit: Int = KeyTable.standardLimit,
         needsTotals: Bool = true, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> DatabaseFacts {

@@ -26,7 +26,7 @@ package enum KeyHash {
     /// - Parameters:
     ///   - compactRevision: What the member had compacted when it was asked; nil for what the file says.
     ///   - keyLimit: See ``KeyTable``.
-    package static func totals(
+    static func totals(
         _ path: String, at revision: Int64, compactedTo compactRevision: Int64?, disk: any Disk,
         keyLimit: Int = KeyTable.standardLimit
     ) throws(RecoveryError) -> RowLedger.Totals {

@@ -1,28 +1,28 @@
-package import EtcdFiles
+internal import EtcdFiles
 internal import EtcdWire
 
 /// A row of bucket `key`: what one change left of one key, but for the value, which may be large.
-package struct KeyRow {
-    package var revision: Revision
-    package var key: ArraySlice<UInt8>
-    package var createRevision: Int64 = 0
-    package var modRevision: Int64 = 0
-    package var version: Int64 = 0
-    package var lease: Int64 = 0
+struct KeyRow {
+    var revision: Revision
+    var key: ArraySlice<UInt8>
+    var createRevision: Int64 = 0
+    var modRevision: Int64 = 0
+    var version: Int64 = 0
+    var lease: Int64 = 0
     /// Bytes of the whole row, its revision included.
-    package var size: Int
+    var size: Int
     /// Where the row stands in its file.
     var offset: Int64
     /// Where what the row says stands.
-    package var valueOffset: Int64
+    var valueOffset: Int64
     /// Whether it holds a revision that a restore left out, and no key.
-    package var isBump: Bool
+    var isBump: Bool
 
-    package init(_ entry: BoltEntry, of file: String) throws(BoltError) {
+    init(_ entry: BoltEntry, of file: String) throws(BoltError) {
         try self.init(entry.key, entry.value, at: entry.offset, of: file)
     }
 
-    package init(_ id: ArraySlice<UInt8>, _ value: ArraySlice<UInt8>, at offset: Int64, of file: String) throws(BoltError) {
+    init(_ id: ArraySlice<UInt8>, _ value: ArraySlice<UInt8>, at offset: Int64, of file: String) throws(BoltError) {
         self.revision = try Revision(id, at: offset, of: file)
         self.offset = offset
         self.valueOffset = offset + Int64(id.count)

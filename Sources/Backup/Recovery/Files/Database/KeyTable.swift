@@ -3,7 +3,7 @@
 /// A key is known by a hash of 64 bits with a seed of its own for each process: that two of four million keys share one
 /// happens once in two million files, and cannot be brought about by whoever writes the file. Where keys are too many, the
 /// table keeps to a part of them, by bits of their hash; the rest is for further rounds.
-package struct KeyTable {
+struct KeyTable {
     /// The last row of a key.
     struct Latest: Equatable {
         var revision: Int64
@@ -139,7 +139,7 @@ package struct KeyTable {
 
 extension KeyTable {
     /// A key's hash, the same throughout a process.
-    package static func hash(_ key: ArraySlice<UInt8>) -> UInt64 {
+    static func hash(_ key: ArraySlice<UInt8>) -> UInt64 {
         var hasher = Hasher()
         unsafe key.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
         return UInt64(bitPattern: Int64(hasher.finalize()))

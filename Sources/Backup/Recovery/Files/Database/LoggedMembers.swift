@@ -1,17 +1,17 @@
-package import EtcdWire
+internal import EtcdWire
 internal import Platform
-package import Store
+internal import Store
 
 /// Who was in the cluster, as a member's `.snap` files and its log say. The rows in its database may be behind them, see
 /// ``V2Membership/current(after:rows:)``.
-package struct LoggedMembers {
+struct LoggedMembers {
     /// Those that are about members, in the order of the log.
     private(set) var entries: [RaftEntry] = []
 
-    package init() {}
+    init() {}
 
     /// Takes an entry of the log as it comes. What a later leader wrote replaces what stood there.
-    package mutating func add(_ entry: RaftEntry, isAboutMembers: Bool) {
+    mutating func add(_ entry: RaftEntry, isAboutMembers: Bool) {
         while let last = self.entries.last, last.index >= entry.index { self.entries.removeLast() }
         if isAboutMembers { self.entries.append(entry) }
     }
@@ -69,7 +69,7 @@ extension DatabaseFacts {
     ///
     /// - Parameter logged: The members by the log, given those by the rows; nil where there is none. Then at least `confState`,
     ///   which every release keeps, tells who votes.
-    package mutating func correctMembers(_ logged: (V2Membership) -> V2Membership?) {
+    mutating func correctMembers(_ logged: (V2Membership) -> V2Membership?) {
         // Before 3.5 the rows may be ahead of the index: it counts no changes of members.
         guard self.confState != nil else { return }
         let (rows, cause) = (self.membership, "as etcd 3.5.1 to 3.5.19 can leave them")
@@ -100,7 +100,7 @@ extension DatabaseFacts {
 
 extension DatabaseSummary {
     /// Puts right who was a member and who no longer, see ``DatabaseFacts/correctMembers(_:)``.
-    package mutating func correctMembers(_ logged: LoggedMembers, _ snaps: [SnapFacts], _ log: LogFacts) {
+    mutating func correctMembers(_ logged: LoggedMembers, _ snaps: [SnapFacts], _ log: LogFacts) {
         guard self.term > 0 else { return }
         let rows = V2Membership(members: self.members.map { ClusterMember(id: $0, peerURLs: []) }, removed: self.removedMembers)
         guard let current = logged.members(at: self.index, snaps, log, rows: rows) else { return }

@@ -3,20 +3,20 @@ package import EtcdWire
 package import Platform
 
 /// What bucket `meta` says: how far the log was applied, and how far history was compacted.
-package struct MetaBucket {
-    package var consistentIndex: UInt64 = 0
+struct MetaBucket {
+    var consistentIndex: UInt64 = 0
     /// Absent before etcd 3.5.
     var term: UInt64 = 0
     var finishedCompaction: Int64 = 0
     var scheduledCompaction: Int64 = 0
 
     /// The compacted revision once the database is opened, which finishes what was scheduled.
-    package var compactRevision: Int64 { max(self.finishedCompaction, self.scheduledCompaction) }
+    var compactRevision: Int64 { max(self.finishedCompaction, self.scheduledCompaction) }
 
     /// Whether each key has at most one row left at or before the compacted revision.
     var isCompacted: Bool { self.scheduledCompaction <= self.finishedCompaction }
 
-    package init(_ file: BoltFile) throws(BoltError) {
+    init(_ file: BoltFile) throws(BoltError) {
         guard let bucket = try file.root.bucket("meta") else {
             throw BoltError(file: file.path, offset: 0, what: "there is no bucket \"meta\": this is not an etcd database")
         }
@@ -32,7 +32,7 @@ package struct MetaBucket {
 
     /// Whether members of this cluster version keep the term of the entry applied last. Releases before 3.5 leave one that is
     /// there as it is.
-    package static func keepsTerm(_ clusterVersion: String?) -> Bool {
+    static func keepsTerm(_ clusterVersion: String?) -> Bool {
         clusterVersion.flatMap { EtcdLevel($0) }.map { $0 >= EtcdLevel(3, 5) } ?? false
     }
 
@@ -47,7 +47,7 @@ package struct MetaBucket {
 
 extension BoltEntry {
     /// Where the value stands in the file.
-    package var valueOffset: Int64 { self.offset + Int64(self.key.count) }
+    var valueOffset: Int64 { self.offset + Int64(self.key.count) }
 
     /// A row of bucket `key` as a watch reports it.
     package func event(_ revision: Revision, of file: String) throws(BoltError) -> WatchEvent {
@@ -61,9 +61,9 @@ extension BoltEntry {
 ///
 /// Format: etcd, `server/storage/mvcc/revision.go`.
 package struct Revision {
-    package var main: Int64
+    var main: Int64
     var sub: Int64
-    package var isTombstone: Bool
+    var isTombstone: Bool
 
     init(main: Int64, sub: Int64, isTombstone: Bool = false) {
         self.main = main
@@ -89,7 +89,7 @@ package struct Revision {
 
 extension EtcdLevel {
     /// The first version that is recorded in the row `storageVersion` of the bucket `meta`.
-    package static let first36 = EtcdLevel(3, 6)
+    static let first36 = EtcdLevel(3, 6)
 
     /// The value of a version row, such as `3.6.0`.
     package var row: [UInt8] { Array("\(self).0".utf8) }
@@ -102,7 +102,7 @@ extension BoltFile {
         while let entry = try cursor?.next() { body(entry) }
     }
 
-    package func leaseIDs() throws(BoltError) -> Set<Int64> {
+    func leaseIDs() throws(BoltError) -> Set<Int64> {
         var ids: Set<Int64> = []
         try self.forEach(in: "lease") { ids.insert(Int64(bitPattern: $0.key.reduce(0) { $0 << 8 | UInt64($1) })) }
         return ids

@@ -1,4 +1,4 @@
-package import EtcdFiles
+internal import EtcdFiles
 internal import Platform
 
 /// Takes the rows of bucket `key` in their order, checks each against the one before it and against the last of its key,
@@ -10,12 +10,12 @@ internal import Platform
 ///
 /// Rules: etcd, `server/storage/mvcc/hash.go`; a tombstone at the compacted revision never counts, since older releases do
 /// not keep it, and where no key lives, all rows count.
-package struct RowLedger {
+struct RowLedger {
     /// More references from keys to leases that are not there are not followed.
     private static let maximumReferences = 500_000
 
     let file: String
-    package let meta: MetaBucket
+    let meta: MetaBucket
     /// Leases that keys may hang on; nil where they are not known.
     let leases: Set<Int64>?
     /// Later revisions are passed over.
@@ -23,8 +23,8 @@ package struct RowLedger {
     private(set) var table: KeyTable
 
     private(set) var rows: Int64 = 0
-    package private(set) var tombstones: Int64 = 0
-    package private(set) var highest: Int64 = 0
+    private(set) var tombstones: Int64 = 0
+    private(set) var highest: Int64 = 0
     private(set) var hasBump = false
     /// Whether a row could not be read, or may be missing.
     var isIncomplete = false
@@ -139,15 +139,15 @@ package struct RowLedger {
     }
 
     /// What the rows came to.
-    package struct Totals {
+    struct Totals {
         /// HashKV at the last revision; nil where rows are missing.
-        package var hash: UInt32?
+        var hash: UInt32?
         /// Keys that live at the last revision.
-        package var live: Int64
+        var live: Int64
     }
 
     /// Goes over the bucket again as often as it takes.
-    package func totals(
+    func totals(
         _ database: BoltFile, _ findings: inout FindingLog, progress: (Int64) -> Void
     ) throws(BoltError) -> Totals {
         let bump: Int64 = self.hasBump ? 1 : 0

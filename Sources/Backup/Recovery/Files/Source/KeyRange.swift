@@ -1,4 +1,4 @@
-package import EtcdWire
+internal import EtcdWire
 
 /// Keys: one, or all from `start` up to but without `end`.
 package struct KeyRange: Sendable, Hashable {
@@ -34,7 +34,7 @@ package struct KeyRange: Sendable, Hashable {
         return self.end.map { key.lexicographicallyPrecedes($0) } ?? true
     }
 
-    package func overlaps(_ other: KeyRange) -> Bool {
+    func overlaps(_ other: KeyRange) -> Bool {
         let ends = self.end.map { other.start.lexicographicallyPrecedes($0) } ?? true
         return ends && (other.end.map { self.start.lexicographicallyPrecedes($0) } ?? true)
     }
@@ -42,7 +42,7 @@ package struct KeyRange: Sendable, Hashable {
 
 extension EntryContent {
     /// Whether this reads, writes or compares a key of a range. What a lease takes with it when it ends does not show.
-    package func touches(_ range: KeyRange) -> Bool {
+    func touches(_ range: KeyRange) -> Bool {
         guard case .request(let request) = self else { return false }
         switch request.operation {
         case .put(let put): return range.contains(put.key)

@@ -23,7 +23,7 @@ package struct LogStretch: Sendable, Hashable {
 
     package var firstIndex: UInt64 { self.runs.first?.first ?? 0 }
     package var lastIndex: UInt64 { self.runs.last?.last ?? 0 }
-    package var lastTerm: UInt64 { self.runs.last?.term ?? 0 }
+    var lastTerm: UInt64 { self.runs.last?.term ?? 0 }
 
     package func term(at index: UInt64) -> UInt64? { self.runs.first { $0.first <= index && index <= $0.last }?.term }
 }
@@ -66,7 +66,7 @@ package struct LogFacts: Sendable, Hashable {
     /// Of the first and last entry; 0 where there is none.
     package var firstIndex: UInt64 { self.runs.first?.first ?? 0 }
     package var lastIndex: UInt64 { self.runs.last?.last ?? 0 }
-    package var lastTerm: UInt64 { self.runs.last?.term ?? 0 }
+    var lastTerm: UInt64 { self.runs.last?.term ?? 0 }
     package var isSound: Bool { !self.findings.contains(where: \.isDamage) }
 
     /// Whether it is a managed cluster's WAL archive, which belongs to no member.

@@ -30,11 +30,11 @@ package struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {
     /// Whether it is because a backup store does not answer: it may soon do so again.
     package var isStoreAway = false
     /// Whether a write on this host failed for lack of space. No backup may be skipped because of that.
-    package var isOutOfSpace = false
+    var isOutOfSpace = false
     /// Whether a WAL segment may differ from what the listing said of it. The catalog must verify it, and choose again.
-    package var needsVerification = false
+    var needsVerification = false
     /// Whether it arose from following key lists, so that a replay may still succeed.
-    package var needsReplay = false
+    var needsReplay = false
     /// Whether a dry run cannot tell the result, so that it must be built on a copy of the replica.
     var needsCopy = false
 
@@ -131,7 +131,7 @@ extension RecoveryError {
 }
 
 /// Runs reads of a database with their errors as a recovery's.
-package func inDatabase<Value>(_ body: () throws(BoltError) -> Value) throws(RecoveryError) -> Value {
+func inDatabase<Value>(_ body: () throws(BoltError) -> Value) throws(RecoveryError) -> Value {
     do throws(BoltError) { return try body() } catch { throw RecoveryError(error) }
 }
 

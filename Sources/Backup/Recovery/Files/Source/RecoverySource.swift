@@ -66,7 +66,7 @@ package struct RecoverySource: Sendable, Hashable {
     }
 
     /// Where a member's data lacks its log: what was written last is in that alone.
-    package var lacksLog: Bool { self.kind == .dataDirectory && self.log == nil }
+    var lacksLog: Bool { self.kind == .dataDirectory && self.log == nil }
 
     /// Says what is at a path.
     package static func open(_ path: String, disk: any Disk) throws(RecoveryError) -> RecoverySource {
@@ -201,7 +201,7 @@ package struct RecoverySource: Sendable, Hashable {
         name.utf8.count == 24 && name.hasSuffix(".snap.db") && UInt64(name.prefix(16), radix: 16) != nil
     }
 
-    package static func withoutTrailingSlash(_ path: String) -> String {
+    static func withoutTrailingSlash(_ path: String) -> String {
         var path = path
         while path.utf8.count > 1, path.utf8.last == UInt8(ascii: "/") { path.removeLast() }
         return path

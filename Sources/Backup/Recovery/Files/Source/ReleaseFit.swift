@@ -12,7 +12,7 @@ package struct ReleaseFit: Sendable, Hashable {
     package var storageVersion: EtcdLevel?
     /// The last entry after the log's last snapshot that is a request of the older store; nil where there is none. Releases up
     /// to 3.5 publish members and versions by them, and 3.7 stops at one (`Apply` in its `server/etcdserver/apply/apply.go`).
-    package var olderRequest: UInt64?
+    var olderRequest: UInt64?
     var v2 = V2Content()
 
     /// The first release that starts on it.

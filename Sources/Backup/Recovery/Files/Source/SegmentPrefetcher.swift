@@ -1,5 +1,5 @@
 internal import Backups
-package import Platform
+internal import Platform
 internal import Synchronization
 
 /// Downloads the WAL segments that a reader will need next, in parallel, while it works on the current one. It does nothing for
@@ -7,7 +7,7 @@ internal import Synchronization
 ///
 /// A ``BackupDisk`` shares the downloads of a file among all who have it open, so the reader needs no changes. Errors are left
 /// for the reader to meet. The downloads stop when the prefetcher is released.
-package final class SegmentPrefetcher {
+final class SegmentPrefetcher {
     /// How many segments are downloaded ahead of the reader.
     static let depth = 3
 
@@ -17,7 +17,7 @@ package final class SegmentPrefetcher {
     private var downloads: [Int: Download] = [:]
 
     /// - Parameter paths: The segments in the order in which they are read.
-    package init(_ paths: [String], disk: any Disk) {
+    init(_ paths: [String], disk: any Disk) {
         self.paths = paths
         self.disk = disk.stored
     }
@@ -27,7 +27,7 @@ package final class SegmentPrefetcher {
     }
 
     /// Tells it that the reader is at `paths[position]`.
-    package func advance(to position: Int) {
+    func advance(to position: Int) {
         for passed in self.downloads.keys.filter({ $0 < position }) { self.downloads.removeValue(forKey: passed)?.stop() }
         for next in self.paths.indices.dropFirst(position + 1).prefix(Self.depth)
         where self.downloads[next] == nil && SnapshotLocation.isInBucket(self.paths[next]) {

@@ -1,6 +1,6 @@
 internal import EtcdFiles
 package import EtcdWire
-package import Platform
+internal import Platform
 internal import Store
 
 /// A `.snap` file: how far the log had come, and who the members were.
@@ -20,9 +20,9 @@ package struct SnapFacts: Sendable, Hashable {
 }
 
 /// Reads and checks a member's Raft snapshots.
-package enum SnapWalk {
+enum SnapWalk {
     /// Reads all `.snap` files of a directory.
-    package static func run(
+    static func run(
         _ directory: String, disk: any Disk
     ) throws(RecoveryError) -> (snaps: [SnapFacts], findings: [Finding]) {
         let files = SnapshotFiles(directory, disk: disk)

@@ -1,7 +1,7 @@
-package import Backups
-package import EtcdFiles
-package import EtcdWire
-package import Platform
+internal import Backups
+internal import EtcdFiles
+internal import EtcdWire
+internal import Platform
 internal import WALArchive
 
 /// All that is in a source.
@@ -19,9 +19,9 @@ package struct SourceFacts: Sendable, Hashable {
     package var findings: [Finding] = []
 
     /// Called with every log entry, those that others replace included, and where it stands.
-    package typealias EntryVisitor = (RaftEntry, LogItem, inout FindingLog) -> Void
+    typealias EntryVisitor = (RaftEntry, LogItem, inout FindingLog) -> Void
 
-    package static func gather(
+    static func gather(
         _ source: RecoverySource, disk: any Disk, prefixDepth: Int? = nil, visit: EntryVisitor = { _, _, _ in },
         progress: ProgressReport? = nil
     ) throws(RecoveryError) -> SourceFacts {

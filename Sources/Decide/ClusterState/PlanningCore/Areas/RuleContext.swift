@@ -52,7 +52,7 @@ package struct RuleContext<State> {
     package var operation: Operation? { self.all.operation }
     package var catalog: BackupCatalog { self.all.catalog }
     package var snapshotWrites: [EtcdSnapshot] { self.all.snapshotWrites }
-    package var restoreWrites: [EtcdRestore] { self.all.restoreWrites }
+    var restoreWrites: [EtcdRestore] { self.all.restoreWrites }
     package var troubles: [ConditionKind: TroubleVerdict] { self.all.troubles }
     package var exitedMembers: Set<String> { self.all.exitedMembers }
     package var blocked: [BlockedAction] { self.output.blocked }

@@ -326,7 +326,7 @@ extension RuleContext {
     }
 
     /// The command that restores an external cluster's backups: on a kubeadm host, or else into a snapshot file.
-    package func externalRestoreCommand(for source: RestoreSource) -> String {
+    func externalRestoreCommand(for source: RestoreSource) -> String {
         // These commands have no `--to-end`, because they replay the WAL archive by default.
         var source = source
         source.isEndOfArchive = false
@@ -354,7 +354,7 @@ extension RuleContext {
         return "quorate restore-files \(words)\(target) --snapshot-file restored.db"
     }
 
-    package var unreadableStore: String {
+    var unreadableStore: String {
         "the backup store cannot be read: \(self.input.observed.backupFailure ?? "none is configured")\(self.copyRemedy)"
     }
 }

@@ -7,7 +7,7 @@ internal import Runtimes
 
 extension DecisionBuilder {
     /// - Parameter status: The status of this turn, except for its conditions.
-    package func backupFindings(_ status: EtcdClusterStatus) -> [BackupFinding] {
+    func backupFindings(_ status: EtcdClusterStatus) -> [BackupFinding] {
         if let problem = self.unknownMemberOfSite { return [BackupVerdict.finding(ofUnknownMember: problem)] }
         if status.isDormant, status.standby != nil {
             // A plan does not read the source.
@@ -74,7 +74,7 @@ extension RuleContext {
     }
 
     /// Why backups would be lost with the operator's pod; nil if they would not.
-    package var ephemeralStore: String? {
+    var ephemeralStore: String? {
         guard case .directory(let path) = self.input.paths.backups,
             self.input.observed.volumes?.controllerMounts?.isDurable(path) == false
         else { return nil }

@@ -1,14 +1,14 @@
-package import Backups
+internal import Backups
 internal import ClusterState
 internal import EtcdWire
 internal import Platform
-package import Resources
+internal import Resources
 internal import Runtimes
 
 extension BackupRules {
     /// Tells how old the oldest snapshot is, and when one was last verified. While their store cannot be read, what was told
     /// before still holds.
-    package mutating func reportSnapshots() {
+    mutating func reportSnapshots() {
         guard self.input.observed.snapshots != nil else { return }
         let snapshots = self.catalog.usableSnapshots
         // The last snapshot names what an acceptance is for, so that of another store could revive a used one.
@@ -26,7 +26,7 @@ extension BackupRules {
     }
 
     /// Tells of the archive's troubles, each once.
-    package mutating func reportArchive() {
+    mutating func reportArchive() {
         self.measureArchive()
         let before = self.cluster.status.conditions[.backupReady]?.reason
         let problem = self.archiveProblem
@@ -38,7 +38,7 @@ extension BackupRules {
 
     /// Finds how far the archive is, and which times can be restored. The stored status is up to a minute older: in a quiet
     /// cluster nothing else changes it.
-    package mutating func measureArchive() {
+    mutating func measureArchive() {
         guard self.spec.backup?.archive != nil, !self.status.isPassive else {
             self.state.backup.archiveLag = nil
             self.state.backup.recoveryWindow = nil
@@ -87,12 +87,12 @@ extension BackupRules {
 
 extension RuleContext {
     /// The times that can be restored now: what a bucket still lacks is read from this machine.
-    package var restorableWindow: RecoveryWindow? {
+    var restorableWindow: RecoveryWindow? {
         self.restorablePoints(self.input.observed, includesSpool: true).window ?? self.status.backup.recoveryWindow
     }
 
     /// Whether the backup store does not answer, and may soon do so again.
-    package var awaitsStore: Bool {
+    var awaitsStore: Bool {
         guard let trouble = self.input.observed.storeTrouble, trouble.error.code == .unavailable else { return false }
         return trouble.since.map { self.now - $0 < .seconds(600) } ?? false
     }
@@ -125,7 +125,7 @@ extension RuleContext {
     }
 
     /// Damage in the WAL archive that no usable snapshot makes up for: a restore of the latest data would end there.
-    package var archiveDamage: Timeline.Gap? {
+    var archiveDamage: Timeline.Gap? {
         guard let gap = self.catalog[self.status.currentTimeline].flatMap({ $0.path(from: $0.snapshots.last).gap }) else {
             return nil
         }

@@ -35,7 +35,7 @@ extension Timeline {
 }
 
 extension BackupRules {
-    package mutating func followDamagedFiles() {
+    mutating func followDamagedFiles() {
         guard let listing = self.input.observed.snapshots else { return }
         let (known, newest) = (self.memory.snapshotAtDamage, listing.snapshots.last?.name ?? "")
         self.state.snapshotAtDamage = Dictionary(listing.damaged.keys.map { ($0, known[$0] ?? newest) }) { $1 }

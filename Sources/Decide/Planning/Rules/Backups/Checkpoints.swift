@@ -1,5 +1,5 @@
 internal import Backups
-package import ClusterState
+internal import ClusterState
 internal import EtcdWire
 internal import Platform
 internal import Resources
@@ -7,7 +7,7 @@ internal import Resources
 extension BackupRules {
     /// Ends the backoff once a snapshot is seen to have shortened the WAL to replay. Until then, the archiver may still be
     /// measuring from the previous snapshot.
-    package mutating func followCheckpoints() {
+    mutating func followCheckpoints() {
         if self.hasSpaceAlarm, self.mode.runsMembers, self.spec.engine.kind == .etcd, self.input.observed.isAuthEnabled == true,
             self.spec.backup?.archive != nil, let newest = self.input.observed.snapshots?.snapshots.last
         {
@@ -24,7 +24,7 @@ extension BackupRules {
     }
 
     /// Creates the object of a checkpoint that is due. It is then taken like any other snapshot.
-    package mutating func requestCheckpoint() -> RuleResult? {
+    mutating func requestCheckpoint() -> RuleResult? {
         guard let reason = self.checkpointReason, self.mayTakeCheckpoint else { return nil }
         let stored = self.removableCheckpointCount
         guard stored < CheckpointPolicy.maxStored else {

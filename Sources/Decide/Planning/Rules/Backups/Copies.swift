@@ -8,7 +8,7 @@ extension BackupRules {
     private static let snapshotAllowance = Duration.seconds(1800)
 
     /// Sets the lag, the recovery window and the readiness of each copy.
-    package mutating func reportCopies() {
+    mutating func reportCopies() {
         let (specs, recorded) = (self.status.isPassive ? [] : self.spec.backup?.copies ?? [], self.status.backup.copies)
         let locations = specs.isEmpty ? [] : ClusterPaths(self.cluster).copies
         let copies = zip(specs, locations).map { spec, location in
@@ -145,7 +145,7 @@ extension BackupRules {
 
 extension RuleContext {
     /// Names the copy with the newest data, to end a message about a first store that cannot be used; empty if there is none.
-    package var copyRemedy: String {
+    var copyRemedy: String {
         let usable = self.status.backup.copies.filter { $0.reason != Problem.copyMissing.reason }
         let listed = usable.compactMap { copy in copy.latest.map { (copy: copy, latest: $0) } }
         guard let best = listed.max(by: { $0.latest < $1.latest })?.copy else { return "" }
@@ -195,7 +195,7 @@ extension RuleContext {
     }
 
     /// How the user names the source of a restore.
-    package func fromOption(_ store: String) -> String {
+    func fromOption(_ store: String) -> String {
         self.cluster.isOperatedWithKubectl ? "spec.from: \(store)" : shellCommand(["--from", store])
     }
 }

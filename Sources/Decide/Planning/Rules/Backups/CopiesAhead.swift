@@ -1,6 +1,6 @@
-package import Backups
-package import ClusterState
-package import Platform
+internal import Backups
+internal import ClusterState
+internal import Platform
 internal import Resources
 
 /// A copy gets the WAL while the first store is down, so it may have writes that a default restore lacks.
@@ -11,7 +11,7 @@ extension RuleContext {
     private static var copyListingTimeout: Duration { .seconds(60) }
 
     /// The copy that reaches furthest beyond these snapshots of the first store and their WAL.
-    package func copyAhead(of snapshots: [SnapshotManifest]) -> (location: CopyLocation, time: Timestamp, lead: Duration)? {
+    func copyAhead(of snapshots: [SnapshotManifest]) -> (location: CopyLocation, time: Timestamp, lead: Duration)? {
         var observed = self.input.observed
         observed.snapshots?.snapshots = snapshots
         guard !observed.copies.isEmpty, let first = BackupEnd(BackupCatalog(observed, self.status, includesSpool: true)) else {

@@ -8,7 +8,7 @@ extension BackupRules {
     ///
     /// The status holds such a divergence until a manifest records it, and a snapshot is due meanwhile. An external cluster also
     /// begins a new timeline, because the majority's revisions may not continue those of the member.
-    package mutating func followDivergences() {
+    mutating func followDivergences() {
         guard let timeline = self.status.currentTimeline else { return }
         let recorded = Set(self.input.observed.snapshots?.snapshots.divergences ?? [])
         let (isExternal, hasBackups) = (self.spec.external != nil, self.spec.backup != nil)

@@ -1,5 +1,5 @@
 internal import Backups
-package import ClusterState
+internal import ClusterState
 internal import Platform
 internal import Resources
 
@@ -8,7 +8,7 @@ internal import Resources
 extension BackupRules {
     /// Records the result of the election. A standby keeps its schedule where the writer's is, so that a takeover counts no
     /// missed runs.
-    package mutating func followElection() {
+    mutating func followElection() {
         let before = self.cluster.status.backup.writer
         // A standby whose volume is not mounted sees no lease, but the writer may still be at work.
         let isBlind = before?.isPassive == true && self.input.observed.snapshots?.conflict == .missing
@@ -37,7 +37,7 @@ extension BackupRules {
 
 extension MembershipRules {
     /// Follows the writer's timeline, so that a takeover continues it.
-    package mutating func followWriter() -> RuleResult? {
+    mutating func followWriter() -> RuleResult? {
         let election = self.input.observed.external?.election
         if election == .pending, self.status.timelineID == nil {
             return self.wait("Reading the backup store's lease.", for: .milliseconds(250))
@@ -66,22 +66,22 @@ extension MembershipRules {
     }
 
     /// Remembers that the spec's cluster ID is from before a restore. The observation accepts no other cause for a difference.
-    package mutating func recordReplacedClusterID() {
+    mutating func recordReplacedClusterID() {
         guard let seen = self.view.clusterID, let pinned = self.spec.external?.clusterID else { return }
         self.state.replacedClusterID = UInt64(pinned, radix: 16) == seen ? nil : pinned
     }
 
     /// Ends a standby's turn. Two controllers that each defragment one member at a time could stop two at once.
-    package mutating func standBy() -> RuleResult? {
+    mutating func standBy() -> RuleResult? {
         self.status.isPassive ? self.wait("\(self.writerName) writes the backups.", for: Self.steadyInterval) : nil
     }
 }
 
 extension RuleContext {
-    package var writerName: String { self.status.backup.writerName }
+    var writerName: String { self.status.backup.writerName }
 
     /// Says that the cluster at the endpoints is not the store's current one, and what to do; nil if it is.
-    package var exclusionMessage: String? { self.input.observed.external?.election?.lease?.exclusionMessage }
+    var exclusionMessage: String? { self.input.observed.external?.election?.lease?.exclusionMessage }
 
     /// Why a standby refuses a request that only the writer can serve; nil if this controller writes, or soon may.
     var standbyRefusal: String? {

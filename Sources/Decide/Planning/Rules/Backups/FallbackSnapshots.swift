@@ -35,7 +35,7 @@ extension BackupRules {
 
 extension RuleContext {
     /// False once another cluster or controller is known to have the first store. That one takes the copies too.
-    package var mayWriteToCopies: Bool {
+    var mayWriteToCopies: Bool {
         switch self.input.observed.snapshots?.conflict {
         case nil, .missing?, .unknown?: !self.status.isPassive
         default: false

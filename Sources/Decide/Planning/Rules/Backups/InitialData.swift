@@ -1,4 +1,4 @@
-package import Backups
+internal import Backups
 package import ClusterState
 internal import EtcdWire
 internal import Platform
@@ -6,7 +6,7 @@ package import Resources
 internal import Runtimes
 
 /// The data that a new cluster starts with.
-package enum InitialData: Hashable {
+enum InitialData: Hashable {
     /// What its members' directories have, which may be nothing.
     case local
     /// What `spec.bootstrap.restore` names.
@@ -19,14 +19,14 @@ package enum InitialData: Hashable {
 
 extension RuleContext {
     /// Members that a deleted cluster of this name left, or that a controller has forgotten.
-    package var retainedMembers: [MemberView] { self.view.members.filter { ($0.process?.data ?? .empty) != .empty } }
+    var retainedMembers: [MemberView] { self.view.members.filter { ($0.process?.data ?? .empty) != .empty } }
 
     private var choosesInitialData: Bool { self.spec.bootstrap?.mode == .auto }
 
     /// The names of the hosts whose data is unknown, except those that the user has given up.
     private var unresponsiveHosts: [String] { self.input.observed.hosts.filter { !$0.isReady && !$0.isDeleted }.map(\.name) }
 
-    package var initialData: InitialData {
+    var initialData: InitialData {
         let data = self.preferredData
         switch data {
         case .restore, .latestBackup: return self.absentStoreWait ?? self.unseenHostsWait ?? data
@@ -145,7 +145,7 @@ extension RuleContext {
     }
 
     /// The history of the cluster's data. Before there is any, that of the backups that would be restored.
-    package var restoreHistory: RestoreHistory {
+    var restoreHistory: RestoreHistory {
         let stored = self.lacksData ? self.predecessorSnapshots.last?.labels.completedRestores : nil
         return RestoreHistory(stored ?? [], self.status.completedRestores)
     }
@@ -153,7 +153,7 @@ extension RuleContext {
     private var lacksData: Bool { self.status.clusterID == nil && self.operation == nil && self.retainedMembers.isEmpty }
 
     /// Whether only the backup store has the history, and cannot be read.
-    package var awaitsRestoreHistory: Bool {
+    var awaitsRestoreHistory: Bool {
         guard self.lacksData, self.spec.backup != nil else { return false }
         guard let listing = self.input.observed.snapshots else { return true }
         if case .unknown? = listing.conflict { return true }
@@ -161,7 +161,7 @@ extension RuleContext {
     }
 
     /// - Parameter name: The name of the `EtcdRestore`; empty for `spec.bootstrap.restore`.
-    package func hasRun(_ source: RestoreSource, named name: String) -> Bool {
+    func hasRun(_ source: RestoreSource, named name: String) -> Bool {
         self.restoreHistory.contains(self.fingerprint(of: source, named: name))
     }
 

@@ -1,5 +1,5 @@
 internal import Backups
-package import ClusterState
+internal import ClusterState
 internal import Platform
 internal import Resources
 
@@ -8,7 +8,7 @@ extension BackupRules {
     private static let requestUpdatesPerTurn = 20
 
     /// Tells the requests that have succeeded when their snapshot is lost, and when it is back.
-    package mutating func followStoredSnapshots() {
+    mutating func followStoredSnapshots() {
         let (observed, requests) = (self.input.observed, self.input.requests.storedSnapshots)
         // A store that cannot be read, or is not mounted, shows nothing about its files.
         guard !requests.isEmpty, !self.input.isPlan, let listing = observed.snapshots, observed.storeTrouble == nil else {

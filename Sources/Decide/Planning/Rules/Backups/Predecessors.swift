@@ -4,7 +4,7 @@ internal import Resources
 
 extension BackupRules {
     /// Warns once that the backup store has a predecessor's snapshots.
-    package mutating func reportPredecessors() {
+    mutating func reportPredecessors() {
         let isKnown = self.cluster.status.conditions[.predecessorBackups] != nil
         if !isKnown, let notice = self.predecessorNotice {
             self.event(ConditionKind.predecessorBackups.rawValue, notice, .warning)
@@ -16,7 +16,7 @@ extension RuleContext {
     var lineage: SnapshotLineage { SnapshotLineage(self.cluster, self.status, self.input.observed.snapshots) }
 
     /// Why retention leaves some snapshots alone, as a sentence without its full stop; nil if there are none.
-    package var predecessorNotice: String? { self.notice(ofPredecessors: self.lineage.predecessors) }
+    var predecessorNotice: String? { self.notice(ofPredecessors: self.lineage.predecessors) }
 
     func notice(ofPredecessors predecessors: [SnapshotManifest]) -> String? {
         let count = predecessors.count

@@ -4,7 +4,7 @@ internal import Resources
 
 extension BackupRules {
     /// Copies the warm replica's state to the status, where a mismatch outlasts a restart of the controller.
-    package mutating func recordReplica() {
+    mutating func recordReplica() {
         let old = self.status.backup.replica
         // The observer of a plan runs no replica.
         guard var replica = self.input.observed.replica ?? (self.cluster.replicaSpec == nil ? nil : old) else {

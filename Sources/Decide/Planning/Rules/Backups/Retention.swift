@@ -40,7 +40,7 @@ extension BackupRules {
     }
 
     /// Puts the pending removals in the status, and records an event for each new one.
-    package mutating func reportRetention() {
+    mutating func reportRetention() {
         self.followRestoreSnapshots()
         self.followUnpins()
         if let pin = self.unresolvedPins.first {
@@ -100,7 +100,7 @@ extension RuleContext {
     }
 
     /// The requested pins that name neither a snapshot nor a request for one.
-    package var unresolvedPins: [String] {
+    var unresolvedPins: [String] {
         let observed = self.input.observed
         let isListed = observed.storeTrouble == nil && observed.copies.allSatisfy { $0.snapshots != nil || $0.failure != nil }
         guard isListed, observed.copies.count == self.spec.backup?.copies.count ?? 0, observed.snapshots?.conflict == nil else {

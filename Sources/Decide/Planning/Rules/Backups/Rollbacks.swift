@@ -5,7 +5,7 @@ internal import Resources
 
 extension MembershipRules {
     /// Keeps a rollback's ID in the status until a manifest records its acceptance, and warns of it once.
-    package mutating func followRollback() {
+    mutating func followRollback() {
         guard let rollback = self.storedRollback else { return }
         self.state.rollbackID = rollback.isAccepted ? nil : rollback.id
         let stored = self.cluster.status

@@ -1,11 +1,11 @@
 internal import Backups
-package import ClusterState
+internal import ClusterState
 internal import Platform
 internal import Resources
 
 extension BackupRules {
     /// Fails the snapshot requests that can no longer be carried out, each with the reason.
-    package mutating func expireRequests() {
+    mutating func expireRequests() {
         for snapshot in self.input.requests.snapshots {
             guard let (refusal, message) = self.refusal(of: snapshot) else { continue }
             self.refuse(snapshot, reason: refusal.rawValue, message)
@@ -69,7 +69,7 @@ extension BackupRules {
     }
 
     /// Tells each pending request what it waits for.
-    package mutating func explainPendingSnapshots() {
+    mutating func explainPendingSnapshots() {
         for request in self.openSnapshots {
             let obstacle = self.blocked.first { $0.action == "Snapshot \(request.metadata.name)" }?.reason
             let standby = self.status.isPassive ? "waiting to see whether the writer of the backups is still running" : nil
@@ -96,7 +96,7 @@ extension BackupRules {
     }
 
     /// Shows the progress of the snapshot job on the request that it runs for.
-    package mutating func showProgress(_ text: String, of action: Action) {
+    mutating func showProgress(_ text: String, of action: Action) {
         guard case .takeSnapshot(let name, let labels, _) = action else { return }
         let message = "\(text), from \(labels.member)"
         guard var request = self.openSnapshots.first(where: { $0.metadata.name == name }), request.status.message != message

@@ -1,12 +1,12 @@
 internal import Backups
-package import ClusterState
+internal import ClusterState
 internal import EtcdWire
 internal import Resources
 
 extension BackupRules {
     /// Takes a requested snapshot of an external cluster that has lost its quorum. A survivor may have writes that the archive
     /// lacks, because the archive reads only from a quorum.
-    package mutating func takeSnapshotWithoutQuorum() -> RuleResult? {
+    mutating func takeSnapshotWithoutQuorum() -> RuleResult? {
         guard !self.view.isQuorate, self.isLeaderless, self.ownsStore, self.jobs[.snapshot] == nil,
             self.status.timelineID != nil, let request = self.openSnapshots.first(where: { !$0.isScheduled })
         else { return nil }

@@ -1,16 +1,16 @@
-package import Backups
-package import ClusterState
+internal import Backups
+internal import ClusterState
 internal import EtcdWire
 internal import Platform
 internal import Resources
 
 extension BackupRules {
     /// Takes the first snapshot of a cluster that has none to restore from.
-    package mutating func takeFirstSnapshot() -> RuleResult? {
+    mutating func takeFirstSnapshot() -> RuleResult? {
         self.lacksBase ? self.takeWantedSnapshots() : nil
     }
 
-    package mutating func takeSnapshots() -> RuleResult? {
+    mutating func takeSnapshots() -> RuleResult? {
         self.lacksBase ? nil : self.takeWantedSnapshots()
     }
 
@@ -70,7 +70,7 @@ extension BackupRules {
     }
 
     /// Completes the requests whose snapshot the store lists: such a snapshot is whole.
-    package mutating func completeSnapshots() {
+    mutating func completeSnapshots() {
         guard let listing = self.input.observed.snapshots else { return }
         let running = self.jobs[.snapshot]?.action.id.subjects
         for var snapshot in self.input.requests.snapshots where [snapshot.metadata.name] != running {
@@ -246,11 +246,11 @@ extension BackupRules {
 
 extension RuleContext {
     /// The names of the snapshots that nothing removes.
-    package var pins: Set<String> { self.input.observed.snapshots?.pins(of: self.cluster) ?? [] }
+    var pins: Set<String> { self.input.observed.snapshots?.pins(of: self.cluster) ?? [] }
 
     /// Whether no snapshot is of this cluster, so that nothing written now could be restored. Each restore begins with a
     /// snapshot, whatever the archive holds.
-    package var lacksBase: Bool {
+    var lacksBase: Bool {
         guard let listing = self.input.observed.snapshots, let id = self.status.currentTimeline else { return false }
         if self.uncoveredInterruption != nil || !self.status.backup.divergences.isEmpty { return true }
         // An external cluster's archive cannot reach back to a snapshot from before it was enabled.
@@ -261,7 +261,7 @@ extension RuleContext {
         return !listing.snapshots.isEmpty || self.spec.backup?.archive != nil || self.status.backup.lastSnapshot != nil
     }
 
-    package func snapshotLabels(member: String) -> SnapshotLabels {
+    func snapshotLabels(member: String) -> SnapshotLabels {
         var labels = SnapshotLabels(
             cluster: self.name, uid: self.status.backup.writer?.uid ?? self.cluster.metadata.uid,
             clusterID: self.status.currentTimeline ?? "", member: member,
@@ -278,7 +278,7 @@ extension RuleContext {
     }
 
     /// How far an external cluster's current timeline is archived on the controller's host.
-    package var archivedRevisions: SpooledLog? {
+    var archivedRevisions: SpooledLog? {
         guard self.mode.archivesFromWatch, let archive = self.input.observed.archive else { return nil }
         let local =
             archive.spool

@@ -1,8 +1,8 @@
 internal import Backups
-package import ClusterState
+internal import ClusterState
 internal import EtcdWire
 internal import Platform
-package import Resources
+internal import Resources
 
 // What a cluster does about a backup store that belongs to another cluster of its name, or to another controller.
 
@@ -10,7 +10,7 @@ extension BackupRules {
     /// Keeps a new cluster from starting empty while its backup store has, or may have, the backups of a lost cluster of the
     /// same name, or with `mode: Auto` of a similar one. Clients would take the empty cluster for their data, as they would
     /// the older data of a `spec.bootstrap.restore` that is left over from that similar cluster.
-    package mutating func waitForBackupStore() -> RuleResult? {
+    mutating func waitForBackupStore() -> RuleResult? {
         if let wait = self.holderWaitBeforeStart {
             self.block(.bootstrap, wait.why, until: wait.until, isTransient: wait.isTransient)
             return self.wait("\(self.name) is not created yet: \(wait.why). It waits until \(wait.until).", for: .seconds(1))
@@ -37,7 +37,7 @@ extension BackupRules {
     }
 
     /// Records an event when the cluster finds that it may not write to its store, and tells waiting requests why.
-    package mutating func reportStoreOwnership() {
+    mutating func reportStoreOwnership() {
         guard self.cluster.metadata.deletionTimestamp == nil, !self.status.isDormant, let problem = self.ownershipProblem else {
             return
         }
@@ -58,7 +58,7 @@ extension BackupRules {
 
 extension RuleContext {
     /// Whether snapshots may be taken and removed, as far as the last listing shows.
-    package var ownsStore: Bool {
+    var ownsStore: Bool {
         self.input.observed.snapshots?.conflict == nil && !self.status.isPassive && !self.withholdsBackups
     }
 
@@ -74,7 +74,7 @@ extension RuleContext {
     }
 
     /// Why a new cluster does not start, for the condition `Available`; nil while the store is only slow to respond.
-    package var emptyStartNotice: BackupFinding? {
+    var emptyStartNotice: BackupFinding? {
         if self.holderWaitBeforeStart != nil { return self.ownershipProblem }
         guard let wait = self.emptyStartObstacle else { return self.restoreWaitNotice }
         if let problem = self.ownershipProblem { return problem }
@@ -108,7 +108,7 @@ extension RuleContext {
         "\(self.name) will not \(self.dueBootstrapRestore == nil ? "start empty" : "run spec.bootstrap.restore")"
     }
 
-    package var emptyStartObstacle: EmptyStartObstacle? {
+    var emptyStartObstacle: EmptyStartObstacle? {
         guard self.spec.backup != nil else { return nil }
         if let wait = self.holderWaitBeforeStart { return (.holder, wait.why, wait.until) }
         guard self.wouldStartEmpty else { return self.dueBootstrapRestore == nil ? nil : self.orphanObstacle }
@@ -152,7 +152,7 @@ extension RuleContext {
             + "spec.bootstrap.restore.from: \(location.store.path)"
     }
 
-    package var storePath: String { ClusterPaths(self.cluster).backups.path }
+    var storePath: String { ClusterPaths(self.cluster).backups.path }
 
     /// The two ways to go on where the store has the backups of the cluster with this uid.
     private func choices(insteadOf uid: String) -> String {
@@ -168,7 +168,7 @@ extension RuleContext {
     private var namespacedName: String { "\(self.cluster.metadata.namespace)/\(self.name)" }
 
     /// Why nothing is written to the backup store; nil if the cluster may write there, and does not wait beside others' backups.
-    package var ownershipProblem: BackupFinding? {
+    var ownershipProblem: BackupFinding? {
         if let wait = self.holderWaitBeforeStart {
             return wait.isTransient
                 ? nil
@@ -224,8 +224,8 @@ extension RuleContext {
 }
 
 /// What keeps a new cluster from starting empty.
-package enum EmptyStartCause {
+enum EmptyStartCause {
     case holder, earlierCluster, unreadableStore, backupsElsewhere, orphans
 }
 
-package typealias EmptyStartObstacle = (cause: EmptyStartCause, why: String, until: String)
+typealias EmptyStartObstacle = (cause: EmptyStartCause, why: String, until: String)

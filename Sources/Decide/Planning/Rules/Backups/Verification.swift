@@ -1,5 +1,5 @@
 internal import Backups
-package import ClusterState
+internal import ClusterState
 internal import Platform
 internal import Resources
 
@@ -45,7 +45,7 @@ extension BackupRules {
     // MARK: What came of it
 
     /// Takes down what came of the proof that was under way.
-    package mutating func followVerification() {
+    mutating func followVerification() {
         for copy in self.verifiedStores { self.followVerification(ofCopy: copy) }
     }
 
@@ -121,7 +121,7 @@ extension BackupRules {
     // MARK: What is proven next
 
     /// Starts the verification that is due.
-    package mutating func verifySnapshots() -> RuleResult? {
+    mutating func verifySnapshots() -> RuleResult? {
         guard let spec = self.spec.backup?.verification, !self.input.isPlan,
             // A snapshot that retention is removing is still listed, and must not be chosen.
             self.jobs[.retention] == nil

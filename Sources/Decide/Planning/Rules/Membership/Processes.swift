@@ -82,7 +82,7 @@ extension RuleContext {
 
 extension MembershipRules {
     /// Whether some member is to be restarted with another engine or release.
-    package var changesEngine: Bool { self.view.listed.contains { self.runsOtherEngine($0) } }
+    var changesEngine: Bool { self.view.listed.contains { self.runsOtherEngine($0) } }
 
     /// Whether no other change is in flight. Freeing space does not count: a restart with a larger quota may be its only way
     /// on.

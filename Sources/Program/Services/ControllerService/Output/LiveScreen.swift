@@ -1,24 +1,24 @@
 internal import Client
-package import EtcdWire
+internal import EtcdWire
 internal import Glibc
-package import Platform
+internal import Platform
 internal import Resources
 internal import StateStore
 internal import Synchronization
 internal import UnixSignals
 
 /// The live table on standard output, drawn twice a second while the program is in the foreground.
-package final class LiveScreen: Sendable {
+final class LiveScreen: Sendable {
     private let client: any StoreClient
     private let clock: SystemClock
     private let screen = Mutex(Screen())
 
-    package init(client: any StoreClient, clock: SystemClock) {
+    init(client: any StoreClient, clock: SystemClock) {
         self.client = client
         self.clock = clock
     }
 
-    package func run() async {
+    func run() async {
         await withTaskGroup { group in
             group.addTask {
                 // After Ctrl-Z and `fg` the shell's lines stand below the table: the next one begins after them.

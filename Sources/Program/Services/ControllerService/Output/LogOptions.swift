@@ -1,6 +1,6 @@
 internal import Client
 internal import Glibc
-package import Logging
+internal import Logging
 internal import Platform
 
 /// Where and how a controller writes its log output.
@@ -19,9 +19,9 @@ package struct LogOptions {
         self.usesFile = usesFile
     }
 
-    package var showsLiveTable: Bool { self.format == nil && Terminal.standardOutput().isTerminal }
+    var showsLiveTable: Bool { self.format == nil && Terminal.standardOutput().isTerminal }
 
-    package func makeLogger(dataDirectory: String) -> Logger {
+    func makeLogger(dataDirectory: String) -> Logger {
         let (level, format, isLive) = (Logger.Level(rawValue: self.level) ?? .info, self.format ?? .json, self.showsLiveTable)
         let descriptor = isLive || self.usesFile ? Self.openFile(in: dataDirectory) : STDERR_FILENO
         let sink: @Sendable (String) -> Void = { line in

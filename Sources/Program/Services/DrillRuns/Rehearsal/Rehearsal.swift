@@ -174,13 +174,13 @@ package struct RehearsalReport: Sendable {
     let restoreTime: Duration
     var recoveryTime: Duration = .zero
     /// Nil if the keys could not be read.
-    package var keys: Int64?
+    var keys: Int64?
     /// The number of Kubernetes objects that were decrypted; nil if none were examined.
     var decryptedObjects: Int?
     /// The number of objects that kube-apiserver listed, by resource; nil if none was started.
     var servedObjects: [String: Int]?
     /// What was checked, and what was not: a sentence each.
-    package var checks: [String] = []
+    var checks: [String] = []
     var skipped: [String] = []
 
     package func lines(style: Style) -> [String] {
