@@ -169,7 +169,13 @@ struct RefusedSpecFilesTests {
     func forms() async throws {
         let text = spec("orders", "replicas: 1")
         let crlf = text.split(separator: "\n").joined(separator: "\r\n")
-        let forms: [[UInt8]] = [[0xEF, 0xBB, 0xBF] + Array(text.utf8), Array(crlf.utf8)]
+        let units = Array(text.utf16)
+        let forms: [[UInt8]] = [
+            [0xEF, 0xBB, 0xBF] + Array(text.utf8), Array(crlf.utf8),
+            [0xFF, 0xFE] + units.flatMap { [UInt8(truncatingIfNeeded: $0), UInt8($0 >> 8)] },
+            [0xFE, 0xFF] + units.flatMap { [UInt8($0 >> 8), UInt8(truncatingIfNeeded: $0)] },
+            units.flatMap { [UInt8(truncatingIfNeeded: $0), UInt8($0 >> 8)] },
+        ]
         let desk = try await SpecDesk()
         try desk.put(Array(text.utf8), to: "/specs/c.YAML")
         for name in ["c.yaml~", "#c.yaml#", ".c.yaml.swp", ".#c.yaml", "c.yaml.bak", "4913"] {
@@ -183,12 +189,9 @@ struct RefusedSpecFilesTests {
             await desk.look()
             #expect(try await desk.cluster() == made, "\(form.prefix(4))")
         }
-        // UTF-16 is refused with its cause, and the cluster stays as it is.
-        let wide: [UInt8] = text.utf8.flatMap { [$0, 0] }
-        try desk.put([0xFF, 0xFE] + wide, to: "/specs/c.YAML")
+        try desk.put(Array(forms[2].dropLast(3)), to: "/specs/c.YAML")
         await desk.look()
-        #expect(try await desk.note()?.problem?.message.contains("not UTF-8") == true)
-        #expect(try await desk.cluster()?.spec == made.spec)
+        #expect(try await desk.note()?.problem?.message.contains("half written") == true)
         try await desk.store.close()
     }
 

@@ -83,10 +83,10 @@ import Testing
         #expect(Manifest.isSpecFile(name) == isSpec)
     }
 
-    @Test func refusesUTF16() {
+    @Test func refusesHalfATextInUTF16() {
         let units = Array(manifest("replicas: 1").utf16).flatMap { [UInt8($0 >> 8), UInt8(truncatingIfNeeded: $0)] }
-        let texts: [[UInt8]] = [[0xFE, 0xFF] + units, units, Array(units.dropLast()), [0xFF, 0xFE, 0, 0, 0x61, 0, 0, 0]]
-        for bytes in texts {
+        #expect(Manifest.read([0xFE, 0xFF] + units, file: "a").resources.count == 1)
+        for bytes in [Array(units.dropLast()), [0xFE, 0xFF, 0xD8, 0x00], [0xFF, 0xFE, 0, 0, 0x61, 0, 0, 0]] {
             let reading = Manifest.read(bytes, file: "a")
             #expect(reading.resources.isEmpty && !reading.isWhole && reading.errors.count == 1)
         }

@@ -6,7 +6,7 @@ package enum DuplicateKeys: Sendable {
 }
 
 extension Node {
-    /// Reads every document of a YAML or JSON text, in UTF-8.
+    /// Reads every document of a YAML or JSON text, in UTF-8 or UTF-16.
     ///
     /// Scalars follow YAML 1.2's core schema. Aliases and merge keys (`<<`) are expanded, and count against the limits as if
     /// they were written out. Reports every error up to the first syntax error, after which nothing can be read.
@@ -15,12 +15,17 @@ extension Node {
     }
 
     package static func read(yaml bytes: [UInt8], limits: Limits = Limits(), duplicateKeys: DuplicateKeys) -> [ParsedDocument] {
-        guard bytes.count <= limits.size else {
-            let message = "\(bytes.count) bytes; at most \(limits.size) are read"
-            return [ParsedDocument(root: nil, errors: [YAMLError(mark: Mark(line: 1, column: 1), message: message)])]
+        let text: [UInt8]
+        do throws(YAMLError) {
+            guard bytes.count <= limits.size else {
+                throw YAMLError(
+                    mark: Mark(line: 1, column: 1), message: "\(bytes.count) bytes; at most \(limits.size) are read")
+            }
+            text = try normalizedUTF8(bytes)
+            if let error = encodingError(text) { throw error }
+        } catch {
+            return [ParsedDocument(root: nil, errors: [error])]
         }
-        let text = Array(bytes.withoutByteOrderMark)
-        if let error = encodingError(text) { return [ParsedDocument(root: nil, errors: [error])] }
         // libyaml refuses JSON's surrogate pairs.
         if text.first(where: { $0 > 0x20 }) == UInt8(ascii: "{"), let root = try? Node.read(json: text, limits: limits) {
             return [ParsedDocument(root: root)]

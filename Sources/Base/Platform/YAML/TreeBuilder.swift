@@ -175,7 +175,7 @@ struct TreeBuilder {
         guard self.total.nodes <= self.limits.nodes else {
             throw YAMLError(mark: mark, message: "more than \(self.limits.nodes) values")
         }
-        // Escapes can make the values up to half as long again as the text.
+        // Escapes and UTF-16 can make the values up to half as long again as the text.
         guard self.total.bytes / 2 <= self.limits.size else {
             throw YAMLError(mark: mark, message: "aliases expand the text to more than \(self.limits.size) bytes")
         }

@@ -7,8 +7,7 @@ package struct UnusualSpaces {
     private var precedingHints: [Int: String] = [:]
 
     package init(in bytes: [UInt8]) {
-        let text = Array(bytes.withoutByteOrderMark)
-        guard text.contains(where: { $0 >= 0x80 }) else { return }
+        guard let text = try? normalizedUTF8(bytes), text.contains(where: { $0 >= 0x80 }) else { return }
         var previous: String?
         // An error at the end of the text is in the line after the last one, even without a final line feed.
         for (number, line) in zip(1..., (text + [0x0A]).split(separator: 0x0A, omittingEmptySubsequences: false)) {
