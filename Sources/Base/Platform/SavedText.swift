@@ -1,9 +1,9 @@
 extension String {
-    /// The text of a file that a person saved: UTF-8, with or without a byte order mark. Nothing is guessed or repaired,
-    /// because the file may hold a secret. A zero byte is refused: UTF-16 without a mark is otherwise valid UTF-8.
+    /// The text of a file that a person saved: UTF-8, with or without a byte order mark. Other bytes become U+FFFD, so that a
+    /// comment in another encoding does not lock anyone out of the keys beside it. UTF-16 is refused, by its zero bytes.
     package init?(saved bytes: [UInt8]) {
         guard !bytes.contains(0) else { return nil }
-        self.init(validating: bytes.withoutByteOrderMark, as: UTF8.self)
+        self.init(decoding: bytes.withoutByteOrderMark, as: UTF8.self)
     }
 }
 

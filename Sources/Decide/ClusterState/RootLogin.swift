@@ -51,7 +51,10 @@ package struct RootPasswords: Sendable, CustomStringConvertible, CustomReflectab
         func refusal(_ reason: String) -> ActionError {
             ActionError(action: "Password", reason: .badPassword, message: "\(place) \(reason)")
         }
-        guard let text = String(saved: bytes) else { throw refusal(notSavedAsUTF8) }
+        // A repaired password would be another password.
+        guard let text = String(saved: bytes), text.utf8.elementsEqual(bytes.withoutByteOrderMark) else {
+            throw refusal(notSavedAsUTF8)
+        }
         var password = Array(text.utf8)
         // Blank lines at the end are dropped. Spaces, quotes and `#` in the first line are part of the password.
         if let end = password.firstIndex(where: { $0 == 0x0A || $0 == 0x0D }), password[end...].allSatisfy({ $0 <= 0x20 }) {

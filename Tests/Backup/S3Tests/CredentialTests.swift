@@ -122,6 +122,7 @@ private final class Cloud: S3Transport {
         "[default]\n\(Self.keys)",
         "[other]\nregion = x\n[profile default]\nAWS_ACCESS_KEY_ID=test\naws_secret_access_key: testsecret",
         "\u{FEFF}[default] # ours\r\naws_access_key_id = \"test\" ; old\r\naws_secret_access_key='testsecret'\r\n\r\n",
+        "[other]\nregion = x\n\u{FEFF}[default]\n\(Self.keys)",
         "[default]\n\(Self.keys)s3 =\n  aws_access_key_id = nested\n[sso-session default]\naws_access_key_id = other",
     ])
     func readsFilesAsPeopleSaveThem(text: String) throws {

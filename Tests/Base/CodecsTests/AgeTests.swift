@@ -82,6 +82,8 @@ func sample(_ count: Int) -> [UInt8] {
         let line = Bech32.encode(identity.key, prefix: "age-secret-key-").uppercased()
         let saved = try AgeIdentity.all(in: Array("\u{FEFF}# a comment\r\n\r\n  \(line) \r\n".utf8), from: "f")
         #expect(saved.map(\.recipient) == [identity.recipient])
+        let latin1: [UInt8] = [0x23, 0xFC, 0x0A] + Array(line.utf8)
+        #expect(try AgeIdentity.all(in: latin1, from: "f").map(\.recipient) == [identity.recipient])
         let error = #expect(throws: CodecError.self) { try AgeIdentity.all(in: Array("\n\(line)Q".utf8), from: "f") }
         #expect(error?.message == "f must hold identities (AGE-SECRET-KEY-1…), but line 2 is something else")
     }

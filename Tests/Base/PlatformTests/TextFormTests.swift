@@ -3,14 +3,15 @@ import Testing
 
 @Suite("Text forms")
 struct TextFormTests {
-    @Test("A saved file loses only its byte order mark, and is refused if it is not UTF-8")
+    @Test("A saved file loses only its byte order mark, and is refused if it is UTF-16")
     func savedText() {
         let text = " e\u{301}\u{FEFF}\r\n"
         for mark in ["", "\u{FEFF}"] {
             let read = String(saved: Array((mark + text).utf8))
             #expect(read?.utf8.elementsEqual(text.utf8) == true)
         }
-        let others: [[UInt8]] = [[0xFF, 0xFE, 0x61, 0], [0xFE, 0xFF, 0, 0x61], [0x61, 0], [0x4D, 0xFC], [0xEF, 0xBB]]
+        let others: [[UInt8]] = [[0xFF, 0xFE, 0x61, 0], [0xFE, 0xFF, 0, 0x61], [0x61, 0]]
+        #expect(String(saved: [0x4D, 0xFC, 0x0A]) == "M\u{FFFD}\n")
         for bytes in others { #expect(String(saved: bytes) == nil) }
     }
 

@@ -17,7 +17,8 @@ struct Profiles: Sendable {
         for (index, whole) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
             // As in the AWS SDK for Go, a comment may follow white space.
             let comment = [" #", " ;", "\t#", "\t;"].compactMap { whole.firstRange(of: $0)?.lowerBound }.min()
-            let line = trimmed(whole[..<(comment ?? whole.endIndex)])
+            // Files that were joined keep their byte order marks.
+            let line = trimmed(whole[..<(comment ?? whole.endIndex)].drop { $0 == "\u{FEFF}" })
             guard let first = line.first, first != "#", first != ";" else { continue }
             let indent = whole.prefix(while: \.isWhitespace).count
             if let nestedIndent, indent > nestedIndent {

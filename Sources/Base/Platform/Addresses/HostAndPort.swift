@@ -62,5 +62,7 @@ package func isLoopbackHost(_ host: String) -> Bool {
 
 /// Whether a host means whichever machine it is used on: it is a loopback address, or stands for all addresses.
 package func meansThisMachine(_ host: String) -> Bool {
-    isLoopbackHost(host) || HostAndPort(host: host, port: 0).isEveryAddress
+    // `127.1` and `127.0.0.1.nip.io` lead there too, although they are not trusted to.
+    let beginsAsLoopback = host.hasPrefix("127.") && host.split(separator: ".").prefix(4).allSatisfy { UInt8($0) != nil }
+    return beginsAsLoopback || isLoopbackHost(host) || HostAndPort(host: host, port: 0).isEveryAddress
 }

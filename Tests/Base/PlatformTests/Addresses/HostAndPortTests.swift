@@ -53,7 +53,8 @@ struct HostAndPortTests {
         arguments: [
             ("127.0.0.1", true, true), ("127.9.9.9", true, true), ("::1", true, true), ("LocalHost", true, true),
             ("0.0.0.0", false, true), ("::", false, true), ("127.example.com", false, false), ("0127.0.0.1", false, false),
-            ("127.0.0.256", false, false), ("10.0.0.1", false, false), ("", false, false),
+            ("127.0.0.256", false, false), ("10.0.0.1", false, false), ("", false, false), ("127.1", false, true),
+            ("127.0.0.1.nip.io", false, true),
         ])
     func thisMachine(host: String, isLoopback: Bool, isThisMachine: Bool) {
         #expect(isLoopbackHost(host) == isLoopback)
