@@ -58,7 +58,7 @@ extension EtcdClusterStatus {
         ]
         for index in self.conditions.indices where healthy[self.conditions[index].kind] == self.conditions[index].status {
             self.conditions[index].status = .unknown
-            self.conditions[index].reason = "StatusStale"
+            self.conditions[index].reason = .statusStale
             self.conditions[index].message = "The controller has not been able to observe the cluster for over 30 s."
             self.conditions[index].lastTransitionTime = now
         }

@@ -82,8 +82,10 @@ extension EtcdCluster: ShownResource {
         },
         // The last one, and empty where all is well: who reads the others by their place still finds them.
         Row("Trouble", "The most urgent problem. Empty if there is none.") { cluster, now in
-            guard let trouble = cluster.troubles(at: now).first else { return .word("") }
-            return .word(trouble.what, trouble.isGrave ? .bad : .notice)
+            let troubles = cluster.troubles(at: now)
+            guard let first = troubles.first else { return .word("") }
+            // A cause comes before its effects, which may be more severe.
+            return .word(first.what, troubles.contains(where: \.isGrave) ? .bad : .notice)
         },
     ]
 

@@ -36,12 +36,14 @@ package struct BackupFinding: Sendable, Hashable {
     /// Nil also for a condition that this version does not know.
     package var conditionKind: ConditionKind? { self.condition.flatMap(ConditionKind.init) }
 
-    /// The status that its condition has while it displays the finding.
-    package var conditionStatus: Condition.Status {
-        guard let kind = self.conditionKind else { return .unknown }
-        let entries = Problem.entries(of: kind, for: self.reason) { $0.isFinding && $0.severity == self.severity }
-        return entries.first?.element.display?.status ?? .unknown
+    /// Its entry in the catalogue, or the one that covers it; nil if this version has neither.
+    var problem: Problem? {
+        Problem.entries(of: self.conditionKind, for: self.reason) { $0.isFinding && $0.severity == self.severity }
+            .first?.element
     }
+
+    /// The status that its condition has while it displays the finding.
+    package var conditionStatus: Condition.Status { self.problem?.display?.status ?? .unknown }
 
     /// The message, after the name of its copy.
     package var text: String { self.copy.map { "\($0): \(self.message)" } ?? self.message }

@@ -23,7 +23,7 @@ extension ConditionReason {
     package static let hibernated: Self = "Hibernated"
     package static let standby: Self = "Standby"
     package static let unreachable: Self = "Unreachable"
-    static let statusStale: Self = "StatusStale"
+    package static let statusStale: Self = "StatusStale"
     package static let unhealthyMembers: Self = "UnhealthyMembers"
     package static let tooFewMembers: Self = "TooFewMembers"
     package static let lastCopy: Self = "LastCopy"

@@ -127,16 +127,11 @@ extension Problem {
 
     /// Those of a condition's entries that name the reason, or else those that cover other reasons.
     static func entries(
-        of condition: ConditionKind, for reason: ConditionReason, where isIncluded: (Problem) -> Bool
+        of condition: ConditionKind?, for reason: ConditionReason, where isIncluded: (Problem) -> Bool
     ) -> [Ranked] {
         let candidates = (Self.byCondition[condition] ?? []).filter { isIncluded($0.element) }
         let named = candidates.filter { $0.element.reasons.contains(reason) }
         return named.isEmpty ? candidates.filter { $0.element.coversOtherReasons } : named
-    }
-
-    /// Whether some value of the condition is a trouble.
-    static func hasTitle(_ condition: ConditionKind?) -> Bool {
-        Self.byCondition[condition]?.contains { $0.element.display?.title != nil } ?? false
     }
 
     /// A trouble that begins when its condition has had its status for so long.

@@ -80,10 +80,11 @@ extension EtcdCluster {
     /// The findings about backups that no condition reports as a trouble.
     private var untitledFindings: [Trouble] {
         self.status.backup.findings.compactMap { finding in
-            guard [.critical, .warning].contains(finding.severity), !Problem.hasTitle(finding.conditionKind) else { return nil }
+            let problem = finding.problem
+            guard [.critical, .warning].contains(finding.severity), problem?.display?.title == nil else { return nil }
             return Trouble(
-                what: "Backups: \(finding.reason)", message: finding.text, urgency: Problem.all.count + 1,
-                severity: finding.severity)
+                what: "Backups: \(finding.reason)", message: finding.text, remedy: problem?.remedy(self) ?? Remedy(),
+                urgency: Problem.all.count + 1, severity: finding.severity)
         }
     }
 

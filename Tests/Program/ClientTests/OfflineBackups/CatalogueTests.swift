@@ -19,7 +19,11 @@ struct CatalogueTests {
             let text = DescribeView(cluster: cluster, events: [], snapshots: [], now: self.healthy.now).lines()
                 .joined(separator: "\n")
             #expect(text.contains(EtcdCluster.evidence), "\(problem.meaning)")
-            guard let title = problem.display?.title else { continue }
+            guard let title = problem.display?.title else {
+                let remedies = cluster.troubles.map(\.remedy)
+                #expect(problem.severity == .unknown || remedies.contains(problem.remedy(cluster)), "\(problem.reason)")
+                continue
+            }
             let trouble = cluster.troubles(at: self.healthy.now).first
             #expect(trouble?.what == title && trouble?.urgency == index + 1, "\(problem.meaning)")
             #expect(trouble?.severity == problem.severity && trouble?.remedy == problem.remedy(cluster), "\(title)")

@@ -119,8 +119,9 @@ import Testing
     private var findings: [Row] {
         Dictionary(grouping: Problem.all.filter(\.isFinding), by: \.reason).map { reason, problems in
             let alerts = self.occurrences.filter { $0.finding.reason == reason }.compactMap { $0.alert }
+            let titles = Set(problems.compactMap { $0.display?.title }).sorted().map { "shown as `\($0)`" }
             return Row(
-                name: reason.rawValue, kind: "Finding", details: Self.details(of: problems),
+                name: reason.rawValue, kind: "Finding", details: Self.details(of: problems) + titles,
                 meaning: String(problems[0].meaning.dropLast()), links: self.links(to: alerts))
         }
     }
