@@ -146,6 +146,16 @@ struct RuleTests {
         #expect(Rules.comments(SourceFile(path: "Sources/Member/Store/A.swift", text: text)).isEmpty == isFine)
     }
 
+    @Test(
+        "Access",
+        arguments: [
+            ("public struct A {}", false), ("public import B", false), ("package func a() {}", true),
+            ("func a(public key: Key) {}", true), ("// The public var.", true),
+        ])
+    func access(text: String, isFine: Bool) {
+        #expect(Rules.access(SourceFile(path: "Sources/Member/Store/A.swift", text: text)).isEmpty == isFine)
+    }
+
     @Test("Sizes of files")
     func sizes() {
         let long = String(repeating: "let a = 1\n", count: Rules.longestFile)

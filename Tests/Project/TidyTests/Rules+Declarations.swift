@@ -25,6 +25,16 @@ extension Rules {
         }
     }
 
+    /// The product is no library, so what other modules need is `package`.
+    static func access(_ file: SourceFile) -> [Complaint] {
+        guard file.isSwift, file.module != nil else { return [] }
+        let modified = Self.types.union(["func", "var", "let", "typealias", "init", "static", "final", "import", "extension"])
+        return zip(file.code.words, file.code.words.dropFirst()).compactMap { word, next in
+            guard word.text == "public", modified.contains(next.text) else { return nil }
+            return Complaint(path: file.path, line: word.line, message: "public; use package, or no modifier")
+        }
+    }
+
     /// Renaming a property of a `Codable` type changes a stored or transmitted format, so a test must pin its names.
     static func golden(_ files: [SourceFile]) -> [Complaint] {
         let tests = files.filter { $0.path.hasSuffix("GoldenTests.swift") }.map {

@@ -107,6 +107,11 @@ struct TidyTests {
         self.expect(Rules.comments)
     }
 
+    @Test("Nothing is public")
+    func access() {
+        self.expect(Rules.access)
+    }
+
     @Test("Foundation stays outside")
     func foundation() {
         self.expect(Rules.foundation)
