@@ -119,9 +119,10 @@ import Testing
     private var findings: [Row] {
         Dictionary(grouping: Problem.all.filter(\.isFinding), by: \.reason).map { reason, problems in
             let alerts = self.occurrences.filter { $0.finding.reason == reason }.compactMap { $0.alert }
-            let titles = Set(problems.compactMap { $0.display?.title }).sorted().map { "shown as `\($0)`" }
+            let titles = Set(problems.compactMap { $0.display?.title }).sorted().map { "`\($0)`" }
+            let shown = titles.isEmpty ? [] : ["shown as \(titles.joined(separator: " or "))"]
             return Row(
-                name: reason.rawValue, kind: "Finding", details: Self.details(of: problems) + titles,
+                name: reason.rawValue, kind: "Finding", details: Self.details(of: problems) + shown,
                 meaning: String(problems[0].meaning.dropLast()), links: self.links(to: alerts))
         }
     }
