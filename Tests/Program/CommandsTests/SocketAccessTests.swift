@@ -8,11 +8,12 @@ internal import Testing
 @testable internal import Commands
 
 @Suite struct SocketAccessTests {
-    @Test("The system service's inaccessible socket is reported unless the user has a controller")
+    @Test("The system service's inaccessible socket is reported unless the user has a controller, even a killed one")
     func choice() throws {
         let socket = StandardSocket(runtimeDirectory: "/own", serviceDirectory: nil, user: 7, run: "/system")
         #expect(try socket.toAsk { $0.hasPrefix("/system") ? EACCES : ENOENT } == "unix:/system/quorate/quorate.sock")
         #expect(try socket.toAsk { $0.hasPrefix("/system") ? EACCES : 0 } == "unix:/own/quorate.sock")
+        #expect(try socket.toAsk { $0.hasPrefix("/system") ? EACCES : ECONNREFUSED } == "unix:/own/quorate.sock")
         #expect(try socket.toAsk { _ in ENOENT } == "unix:/own/quorate.sock")
     }
 

@@ -41,8 +41,8 @@ struct StandardSocket {
         return "unix:\(path)"
     }
 
-    /// Where a controller is that this user can reach and trust. Without one, it is the system service's socket if access to
-    /// that is denied, so that the error says so, and otherwise the place where a controller would listen.
+    /// Where a controller is that this user can reach and trust. Without one, it is the socket that the error should name: one
+    /// that a killed controller left, the system service's if access to that is denied, or where a controller would listen.
     /// - Parameter connectError: The `errno` of connecting to a path, or 0.
     /// - Throws: If there is only a socket that another user could have made. That user would receive every request.
     func toAsk(connectError: (String) -> Int32 = Self.connectError) throws(CommandError) -> String {
@@ -50,13 +50,15 @@ struct StandardSocket {
         // A controller that was killed leaves its socket behind, which must not hide one that runs.
         if let found = trusted.first(where: { [0, EAGAIN].contains(connectError($0)) }) { return "unix:\(found)" }
         let system = Self.socket("\(self.run)/quorate")
-        if trusted.contains(system), connectError(system) == EACCES { return "unix:\(system)" }
+        let dead = trusted.first { connectError($0) == ECONNREFUSED }
+        if dead == nil, trusted.contains(system), connectError(system) == EACCES { return "unix:\(system)" }
         if let path = self.paths.first(where: { !trusted.contains($0) && Self.status(of: $0) != nil }) {
             throw CommandError(
                 .failed,
                 "\(path) is not used, because another user could have created it. If it is your controller's, run chmod 700 on "
                     + "its directory, or add --server \(shellQuoted("unix:\(path)"))")
         }
+        if let dead { return "unix:\(dead)" }
         return "unix:\(trusted.contains(self.preferred) ? self.preferred : trusted.first ?? system)"
     }
 
