@@ -144,7 +144,7 @@ extension Format where Value == String {
             if authority.contains("@") {
                 return "must not contain a user: put credentials in credentialsFile or the environment"
             }
-            guard isAuthority(authority) else { return "must have a host, and optionally a port" }
+            guard isAuthority(authority) else { return "must have a host, and optionally a port from 1 to 65535" }
             return authority.endIndex == text.endIndex
                 ? nil : "must end after the host: write \(scheme)\(authority), and put the rest in bucket and prefix"
         }

@@ -67,6 +67,14 @@ import Testing
             "5:20: spec.storage.quota: 8192: is only 8192 bytes; did you mean 8192Mi? Use at least 16Mi"
         ),
         (
+            "storage: {quota: '1e9'}",
+            #"5:20: spec.storage.quota: "1e9": must be a number of bytes such as 2Gi, 100Mi or 1G, without an exponent"#
+        ),
+        (
+            "storage: {quota: 2 Gi}",
+            #"5:20: spec.storage.quota: "2 Gi": must be a number of bytes such as 2Gi, 100Mi or 1G, without spaces"#
+        ),
+        (
             "storage: {quota: 2GB}",
             #"5:20: spec.storage.quota: "2GB": must be a number of bytes such as 2Gi, 100Mi or 1G: there "#
                 + #"is no unit "GB"; did you mean G?"#
@@ -152,6 +160,11 @@ import Testing
         (
             "recovery: {memberLoss: {replaceAfter: 0s}}",
             #"5:41: spec.recovery.memberLoss.replaceAfter: "0s": must be 1s to 87600h"#
+        ),
+        (
+            "recovery: {memberLoss: {replaceAfter: 5 m}}",
+            #"5:41: spec.recovery.memberLoss.replaceAfter: "5 m": must be a duration such as 100ms, 1h30m or "#
+                + "7d, without spaces"
         ),
         (
             "recovery: {memberLoss: {replaceAfter: 1w}}",

@@ -71,7 +71,7 @@ struct S3StoreTests {
             (
                 "s3: {bucket: etcd, endpoint: 'https://s3.example.com:0'}",
                 #"49: spec.backup.store.s3.endpoint: "https://s3.example.com:0": must have a host, and optionally a "#
-                    + "port"
+                    + "port from 1 to 65535"
             ),
             (
                 "s3: {bucket: etcd, endpoint: 'https://etcd.s3.example.com'}",

@@ -5,7 +5,9 @@ extension Format where Value == Duration {
     package static func duration(_ range: ClosedRange<Duration>, wholeMilliseconds: Bool = false) -> Format {
         let schema: Mapping = ["type": "string", "pattern": "^([0-9]+(d|h|m|s|ms|us|ns))+$"]
         return Format(schema: schema) { node, reading in
-            guard let text = node.string else { return reading.refuse(node, "must be a duration such as 100ms, 1h30m or 7d") }
+            let form = "must be a duration such as 100ms, 1h30m or 7d"
+            guard let text = node.string else { return reading.refuse(node, form) }
+            guard !text.contains(where: \.isWhitespace) else { return reading.refuse(node, "\(form), without spaces") }
             do throws(AmountError) {
                 let value = try DurationSyntax.spec.parse(text)
                 if wholeMilliseconds, value.nanoseconds % 1_000_000 != 0 {
@@ -81,6 +83,10 @@ private let quantityForm = "must be a number of bytes such as 2Gi, 100Mi or 1G"
 /// The number of bytes in a Kubernetes quantity, such as `2Gi`.
 package func parseQuantity(_ text: String) throws(AmountError) -> Int64 {
     guard let quantity = Quantity(text) else { throw AmountError(message: quantityForm) }
+    guard !text.contains(where: \.isWhitespace) else { throw AmountError(message: "\(quantityForm), without spaces") }
+    if quantity.unit.lowercased().hasPrefix("e"), Int(quantity.unit.dropFirst()) != nil {
+        throw AmountError(message: "\(quantityForm), without an exponent")
+    }
     let units = Quantity.byteUnits.map(\.name)
     guard units.contains(quantity.unit) else {
         let hint = nearest(quantity.unit, in: units.filter { !$0.isEmpty }).map { "; did you mean \($0)?" } ?? ""
