@@ -156,15 +156,10 @@ struct SpecFileDecision<Object: AdmittedResource> {
 
     // MARK: Telling
 
-    /// An event names this many errors of a file, and the number of the others.
-    private static var errorsShown: Int { 5 }
-
     private static func rejected(
         _ errors: [String], _ end: String = "Nothing is changed until the file is fixed."
     ) -> SpecFileNote.Problem {
-        let shown = errors.prefix(self.errorsShown).joined(separator: "; ")
-        let more = errors.count > self.errorsShown ? "; and \(errors.count - self.errorsShown) more" : ""
-        return SpecFileNote.Problem(reason: .specRejected, message: "\(shown)\(more). \(end)")
+        SpecFileNote.Problem(reason: .specRejected, message: refusalMessage(errors, consequence: end))
     }
 
     /// Errors of a change that was refused name fields; the file says where those are.

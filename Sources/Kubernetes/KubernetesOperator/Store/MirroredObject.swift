@@ -117,13 +117,12 @@ struct MirroredObject<Object: AdmittedResource> {
             case AdmissionError.invalid(let refused): refused.errors.map(\.description)
             default: ["\(error)"]
             }
-        let more = texts.count > 5 ? "; and \(texts.count - 5) more" : ""
         let end =
             Object.self == EtcdCluster.self
             ? isNew
                 ? "No cluster is created until the spec is fixed." : "The running cluster is unchanged until the spec is fixed."
             : isNew ? "Nothing is done; a new request needs a new name." : "The spec that was accepted before still applies."
-        return "\(texts.prefix(5).joined(separator: "; "))\(more). \(end)"
+        return refusalMessage(texts, consequence: end)
     }
 }
 
