@@ -42,6 +42,8 @@ import Testing
         #expect(try report.hashKV == Self.hash(later), "seed \(seed)")
         #expect(report.index == 45 && report.term == 5, "seed \(seed)")
         #expect(report.unconfirmed == 44...45, "seed \(seed)")
+        let mentions = report.restored.sources.filter { $0.contains("44 to 45 are kept") }
+        #expect(mentions.count == 1, "seed \(seed)")
 
         // The survivor of the cut-off leader's own term had taken over part of it, and then the later leader's.
         let mixed = Array(made.entries[..<50]) + later[40...]

@@ -119,13 +119,8 @@ package struct RestoreReport: Sendable, Hashable {
     /// What a member's place keeps of the report.
     package var restored: RestoredData {
         let parts = self.parts.map { "\($0.file): \($0.what)" }
-        var unsure: [String] = []
-        if let unconfirmed {
-            let range = "\(unconfirmed.lowerBound) to \(unconfirmed.upperBound)"
-            unsure = ["Entries \(range) are kept, although they are not known to have been committed."]
-        }
         return RestoredData(
-            revision: self.revision, startRevision: self.startRevision, sources: parts + unsure + self.losses + self.notes)
+            revision: self.revision, startRevision: self.startRevision, sources: parts + self.losses + self.notes)
     }
 
     /// What the restores of the other members must have in common with this one: a sentence each.
