@@ -204,7 +204,8 @@ private struct JoinClient {
     ) async throws(RuntimeError) -> (status: UInt, body: [UInt8]) {
         do {
             let request = try HTTPClient.Request(
-                url: "https://\(self.controller)\(path)", method: method, body: .bytes(body), tlsConfiguration: security)
+                url: HTTPClient.checked("https://\(self.controller)\(path)"), method: method, body: .bytes(body),
+                tlsConfiguration: security)
             let response = try await self.http.execute(request: request, deadline: .now() + .seconds(30)).get()
             return (response.status.code, response.body.map { Array($0.readableBytesView) } ?? [])
         } catch {

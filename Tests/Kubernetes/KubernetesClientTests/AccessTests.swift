@@ -72,6 +72,19 @@ struct AccessTests {
         #expect(try KubernetesAccess.inPod(environment: environment, disk: self.disk)?.server == "https://[fd00::1]:443")
     }
 
+    @Test("A port that is out of range fails the request")
+    func portOutOfRange() async throws {
+        for name in ["namespace", "ca.crt", "token"] {
+            try self.write("/var/run/secrets/kubernetes.io/serviceaccount/\(name)", "x")
+        }
+        let environment = ["KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "99999"]
+        let access = try #require(try KubernetesAccess.inPod(environment: environment, disk: self.disk))
+        let error = await #expect(throws: KubernetesError.self) {
+            _ = try await HTTPKubernetesConnection(access).send(KubernetesRequest("GET", "/version"))
+        }
+        #expect(error?.message == "the API server at https://127.0.0.1:99999: the URL's port must be a number from 1 to 65535")
+    }
+
     @Test("A kubeconfig's certificates come from its data or from files beside it")
     func certificates() throws {
         try self.write("/home/me/.kube/me.key", "KEY")

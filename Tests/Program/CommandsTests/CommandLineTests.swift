@@ -129,6 +129,12 @@ struct CommandLineTests {
         #expect(throws: CommandError.self) { try socket.toListen() }
     }
 
+    @Test("An agent's port must be in range", arguments: ["0", "65536"])
+    func agentPort(port: String) throws {
+        _ = try Quorate.parseAsRoot(["agent", "--data-dir", "/a", "--port", "65535"])
+        #expect(throws: (any Error).self) { _ = try Quorate.parseAsRoot(["agent", "--data-dir", "/a", "--port", port]) }
+    }
+
     @Test("A source is sent as a whole URI")
     func sources() {
         #expect(RestoreSource.uri(of: "file:///a") == "file:///a")

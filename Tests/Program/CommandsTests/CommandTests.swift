@@ -124,6 +124,17 @@ struct CommandTests {
         }
     }
 
+    @Test("A redirect is not followed")
+    func redirect() async throws {
+        try await FakeController.run { _ in
+            FakeAnswer(code: 307, location: "http://127.0.0.1:99999/")
+        } _: { _, address in
+            let recorder = Recorder()
+            #expect(await recorder.run(["get", "ec"], at: address) == .failed)
+            #expect(recorder.notes.contains("HTTP 307"), "\(recorder.notes)")
+        }
+    }
+
     @Test("A controller that is not there: where it was looked for, and how to start one")
     func unreachable() async throws {
         let address = try ServerAddress("http+unix:///nowhere/quorate.sock")

@@ -26,6 +26,8 @@ struct FakeAnswer: Sendable {
     var body: [UInt8] = []
     /// Whether the connection closes before the end of the response.
     var isTruncated = false
+    /// The target of a redirect.
+    var location: String?
 
     static func ok(_ body: [UInt8]) -> FakeAnswer { FakeAnswer(body: body) }
 
@@ -99,9 +101,10 @@ final class FakeController: Sendable {
             case .end:
                 let answer = self.controller.reply(to: self.request)
                 let length = answer.body.count + (answer.isTruncated ? 1 : 0)
-                let head = HTTPResponseHead(
+                var head = HTTPResponseHead(
                     version: .http1_1, status: .init(statusCode: answer.code),
                     headers: ["Content-Length": "\(length)", "Content-Type": "application/json"])
+                if let location = answer.location { head.headers.add(name: "Location", value: location) }
                 context.write(self.wrapOutboundOut(.head(head)), promise: nil)
                 context.write(self.wrapOutboundOut(.body(.byteBuffer(ByteBuffer(bytes: answer.body)))), promise: nil)
                 context.writeAndFlush(self.wrapOutboundOut(.end(nil)), promise: nil)

@@ -132,6 +132,18 @@ struct TidyTests {
         self.expect(Rules.bannedCalls)
     }
 
+    @Test("Every HTTP request has a checked URL, and a client that follows no redirects")
+    func checkedURLs() {
+        for file in self.files where file.isSwift && file.path.hasPrefix("Sources/") {
+            let text = String(decoding: file.text, as: UTF8.self)
+            guard text.contains("import AsyncHTTPClient") else { continue }
+            let requests = text.ranges(of: "HTTPClientRequest(").count + text.ranges(of: "HTTPClient.Request(").count
+            let checks = text.ranges(of: "HTTPClient.checked(").count
+            let usesSharedClient = text.contains("HTTPClient.shared")
+            #expect(requests == checks && !usesSharedClient, "\(file.path)")
+        }
+    }
+
     @Test("What is unchecked says why")
     func unproven() {
         self.expect(Rules.unproven)

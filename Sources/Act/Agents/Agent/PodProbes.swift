@@ -51,7 +51,8 @@ struct MemberReadiness: Sendable {
     init(url: String) {
         self.init { path in
             // The kubelet waits for five seconds.
-            guard let response = try? await Self.client.execute(HTTPClientRequest(url: url + path), timeout: .seconds(4)),
+            guard let request = try? HTTPClientRequest(url: HTTPClient.checked(url + path)),
+                let response = try? await Self.client.execute(request, timeout: .seconds(4)),
                 let body = try? await response.body.collect(upTo: 16 << 20)
             else { return nil }
             return (response.status.code, String(buffer: body))

@@ -59,7 +59,8 @@ package struct AgentClient: AgentCalls {
         do {
             let body = HTTPClient.Body.bytes(AgentMessage(request, bytes: bytes).encoded)
             let call = try HTTPClient.Request(
-                url: "https://\(self.address)/", method: .POST, body: body, tlsConfiguration: self.configuration)
+                url: HTTPClient.checked("https://\(self.address)/"), method: .POST, body: body,
+                tlsConfiguration: self.configuration)
             return self.http.execute(request: call, deadline: .now() + TimeAmount(limit))
         } catch {
             throw RuntimeError(.other, "\(self.address) is not an agent's address: \(error)")

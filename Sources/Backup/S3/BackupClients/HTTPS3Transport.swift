@@ -37,7 +37,7 @@ struct HTTPS3Transport: S3Transport {
             if let bundle = key.caBundle {
                 tls.additionalTrustRoots = [.certificates(try NIOSSLCertificate.fromPEMBytes(bundle))]
             }
-            let client = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: false, followsRedirects: false) {
+            let client = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: false) {
                 $0.httpVersion = .http1Only
                 // Stores close idle connections, and a request on such a connection is lost.
                 $0.connectionPool.idleTimeout = .seconds(5)
@@ -92,7 +92,7 @@ struct HTTPS3Transport: S3Transport {
             }
         }
         let request = try HTTPClient.Request(
-            url: call.url, method: HTTPMethod(rawValue: call.method),
+            url: HTTPClient.checked(call.url), method: HTTPMethod(rawValue: call.method),
             headers: HTTPHeaders(call.headers.map { ($0.name, $0.value) }), body: body)
         let reader = ResponseReader(maxBytes: call.maxBytes, onProgress: { timeout.restart() })
         return try timeout.wait(for: client.execute(request: request, delegate: reader))

@@ -12,6 +12,7 @@ package enum ConnectionFailure {
             guard let first = error.connectionErrors.first else { return "the name \(error.host) cannot be resolved" }
             return self.reason(first.error)
         case let error as IOError: return unsafe String(cString: strerror(error.errnoCode))
+        case let error as UnusableURL: return error.description
         case ChannelError.connectTimeout: return "the connection timed out"
         case ChannelError.eof, ChannelError.ioOnClosedChannel, ChannelError.alreadyClosed, ChannelError.inputClosed,
             ChannelError.outputClosed, NIOSSLError.uncleanShutdown:

@@ -88,8 +88,9 @@ package struct HTTPKubernetesConnection: KubernetesConnection {
     private func prepare(_ request: KubernetesRequest) throws(KubernetesError) -> HTTPClientRequest {
         let query = request.query.sorted { $0.key < $1.key }
             .map { "\(PercentEncoding.component($0.key))=\(PercentEncoding.component($0.value))" }
-        var prepared = HTTPClientRequest(
-            url: self.base + request.path + (query.isEmpty ? "" : "?" + query.joined(separator: "&")))
+        let url = self.base + request.path + (query.isEmpty ? "" : "?" + query.joined(separator: "&"))
+        var prepared: HTTPClientRequest
+        do { prepared = HTTPClientRequest(url: try HTTPClient.checked(url)) } catch { throw self.silence(error) }
         prepared.method = HTTPMethod(rawValue: request.method)
         prepared.headers.add(name: "Accept", value: "application/json")
         prepared.headers.add(name: "User-Agent", value: "quorate")
@@ -149,7 +150,7 @@ private enum KubernetesHTTPClients {
         }
         let client = Self.clients.withLock { clients in
             if let client = clients[access.proxy]?[key] { return client }
-            let client = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: false, followsRedirects: false) {
+            let client = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: false) {
                 // Over HTTP/2 all watches would hang on one connection.
                 $0.httpVersion = .http1Only
                 // Each watch holds one, and each watched namespace has eight watches. At the limit, the Lease would be lost.

@@ -113,7 +113,10 @@ package struct ControllerClient: Sendable {
         _ method: HTTPMethod, _ path: String, body: [UInt8]?, type: String, timeout: TimeAmount,
         _ read: (HTTPClientResponse) async throws -> Result
     ) async throws -> Result {
-        var request = HTTPClientRequest(url: self.address.url(path))
+        var request: HTTPClientRequest
+        do { request = HTTPClientRequest(url: try HTTPClient.checked(self.address.url(path))) } catch {
+            throw self.unreachable(error)
+        }
         request.method = method
         request.tlsConfiguration = self.identity?.configuration
         try self.proxy?.prepare(&request)
@@ -221,9 +224,9 @@ extension ServerAddress {
             identity = try? ClientIdentity(files) { _ in }
             if identity == nil { return nil }
         }
-        guard let request = try? HTTPClient.Request(url: self.url(path), tlsConfiguration: identity?.configuration) else {
-            return nil
-        }
+        guard let url = try? HTTPClient.checked(self.url(path)),
+            let request = try? HTTPClient.Request(url: url, tlsConfiguration: identity?.configuration)
+        else { return nil }
         let deadline = NIODeadline.now() + TimeAmount(timeout)
         let answer = MultiThreadedEventLoopGroup.singleton.any().makePromise(of: [UInt8]?.self)
         // Whichever comes first counts.

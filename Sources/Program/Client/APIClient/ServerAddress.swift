@@ -52,8 +52,11 @@ package struct ServerAddress: Sendable, Hashable, CustomStringConvertible {
         var rest = text.dropFirst(scheme?.count ?? 0)
         while rest.hasSuffix("/") { rest = rest.dropLast() }
         let unfit: (Character) -> Bool = { $0.isWhitespace || "?#/@".contains($0) }
-        // A word without a scheme is an address only by its port.
-        guard !rest.isEmpty, !rest.contains(where: unfit), scheme != nil || Self.hasPort(rest) else { throw Self.wrong(text) }
+        guard !rest.isEmpty, !rest.contains(where: unfit), let parts = URLParts(rest), parts.port != 0 else {
+            throw Self.wrong(text)
+        }
+        // A word without a scheme is an address only as `HOST:PORT`, where an IPv6 address stands in brackets.
+        guard scheme != nil || parts.isStandard && !parts.isPortOnly && parts.port != nil else { throw Self.wrong(text) }
         self.base = (scheme ?? (files == nil ? "http://" : "https://")) + rest
         if self.base.hasPrefix("https://") { self.files = files }
     }
@@ -68,13 +71,10 @@ package struct ServerAddress: Sendable, Hashable, CustomStringConvertible {
         return self.base + path
     }
 
-    /// Whether it is `HOST:PORT`; an IPv6 address stands in brackets.
-    private static func hasPort(_ text: Substring) -> Bool {
-        guard let parts = URLParts(text) else { return false }
-        return parts.isStandard && !parts.isPortOnly && parts.port ?? 0 > 0
-    }
-
     private static func wrong(_ text: String) -> CommandError {
-        CommandError(.usage, "\(text) is not a server: expected HOST:PORT, unix:/PATH, http://HOST:PORT or https://HOST:PORT")
+        CommandError(
+            .usage,
+            "\(text) is not a server: expected HOST:PORT, unix:/PATH, http://HOST:PORT or https://HOST:PORT, "
+                + "with a port from 1 to 65535")
     }
 }

@@ -88,6 +88,7 @@ struct AgentCommand: AsyncParsableCommand {
     var onlyRead = false
 
     func validate() throws {
+        if let port = self.port, !(1...65_535).contains(port) { throw ValidationError("--port takes a number from 1 to 65535") }
         guard !self.onlyRead || self.identity != nil else { throw ValidationError("--only-read needs --identity") }
         guard self.clusterUID == nil || self.identity != nil else { throw ValidationError("--cluster-uid needs --identity") }
         guard (self.identity == nil) == (self.address == nil), self.listen == nil || self.identity != nil else {

@@ -2,6 +2,7 @@ internal import AsyncHTTPClient
 internal import Client
 internal import NIOCore
 internal import NIOHTTP1
+internal import Network
 internal import Platform
 internal import Resources
 
@@ -182,10 +183,13 @@ struct ReportCollector: Sendable {
         }
     }
 
+    /// Never shut down: the program ends after the report.
+    private static let http = HTTPClient.make(retriesConnection: false)
+
     private static func metrics(at endpoint: String) async -> String? {
-        let request = HTTPClientRequest(url: "\(endpoint)/metrics")
+        guard let request = try? HTTPClientRequest(url: HTTPClient.checked("\(endpoint)/metrics")) else { return nil }
         return try? await self.limited(to: .seconds(5)) { () async throws -> String? in
-            let response = try await HTTPClient.shared.execute(request, timeout: .seconds(5))
+            let response = try await Self.http.execute(request, timeout: .seconds(5))
             guard response.status == .ok else { return nil }
             return String(buffer: try await response.body.collect(upTo: 16 << 20))
         }

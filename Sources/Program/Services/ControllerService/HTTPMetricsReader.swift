@@ -12,8 +12,7 @@ package struct HTTPMetricsReader: MetricsReader, HTTPProbe {
     /// Members of etcd have 200 KiB.
     private static let longest = 8 << 20
 
-    /// Whoever answers at a member's address cannot send the controller elsewhere.
-    private static let client = HTTPClient.make(retriesConnection: false, followsRedirects: false)
+    private static let client = HTTPClient.make(retriesConnection: false)
 
     package init() {}
 
@@ -25,7 +24,7 @@ package struct HTTPMetricsReader: MetricsReader, HTTPProbe {
     }
 
     package func get(_ url: String, as credentials: ClientCredentials?) async -> HTTPProbeResult {
-        var request = HTTPClientRequest(url: url)
+        guard var request = try? HTTPClientRequest(url: HTTPClient.checked(url)) else { return .failed }
         if let credentials, url.hasPrefix("https:") {
             let configuration = try? TLSConfiguration.client(
                 certificate: credentials.certificate, key: credentials.key, authorities: credentials.authorities)

@@ -13,12 +13,13 @@ enum HeartbeatClient {
         let environment = Dictionary(uniqueKeysWithValues: names.map { ($0, ProcessEnvironment.variable($0) ?? "") })
         let proxy: HTTPProxy?
         do { proxy = try HTTPProxy.chosen(for: url, environment: environment) } catch { return error.description }
-        let client = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: false, followsRedirects: false) {
+        let client = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: false) {
             $0.proxy = proxy?.configuration
         }
         let failure: String?
         do {
-            let status = try await client.execute(HTTPClientRequest(url: url), timeout: .seconds(10)).status.code
+            let request = HTTPClientRequest(url: try HTTPClient.checked(url))
+            let status = try await client.execute(request, timeout: .seconds(10)).status.code
             failure = (200..<300).contains(status) ? nil : "the server responded with status \(status)"
         } catch {
             failure = ConnectionFailure.reason(error) ?? "the server is unreachable, or did not respond within 10 s"

@@ -89,6 +89,21 @@ import Testing
         }
     }
 
+    @Test("A port that is out of range is an error, as in the variables that name credential endpoints")
+    func portOutOfRange() {
+        let request = S3HTTPRequest(
+            method: "GET", url: "http://127.0.0.1:99999/", headers: [], body: nil, maxBytes: 100, limit: .seconds(10))
+        #expect(throws: S3TransportError("the URL's port must be a number from 1 to 65535")) {
+            try HTTPS3Transport().send(request)
+        }
+    }
+
+    @Test("A query may follow the port without a path")
+    func queryAfterPort() throws {
+        let server = try BareServer(Array(Self.answer.utf8))
+        #expect(try self.send(server, target: "?a=b:99999").get().status == 200)
+    }
+
     @Test func otherAnswers() throws {
         let elsewhere = try BareServer(Array(Self.answer.utf8))
         let place = "Location: http://127.0.0.1:\(elsewhere.port)/"

@@ -38,7 +38,8 @@ struct ControllerClientTests {
         arguments: [
             "", "127.0.0.1", "127.0.0.1:", "127.0.0.1:0", "127.0.0.1:70000", "127.0.0.1:+80", ":7300", "::1:7300",
             "/", "run/q.sock", "ftp://a", "http://", "http://a/b", "http://a b", "http+unix://", "http+unix:///", "unix:",
-            "unix:/", "unix:run/q.sock",
+            "unix:/", "unix:run/q.sock", "http://127.0.0.1:99999", "https://[::1]:99999", "http://localhost:65536",
+            "http://localhost:0", "http://localhost:99999999999999999999",
         ])
     func serverNowhere(text: String) {
         #expect(throws: CommandError.self) { try ServerAddress(text) }

@@ -42,7 +42,7 @@ struct ScratchAPIServer: Sendable {
         try process.start(self.program, try self.arguments(port: port, process), in: self.directory, log: self.log)
 
         let trust = try TLSConfiguration.client(certificate: nil, key: nil, authorities: self.tls.authority)
-        let http = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: false, followsRedirects: false) {
+        let http = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: false) {
             $0.tlsConfiguration = trust
         }
         let client = Client(http: http, url: "https://127.0.0.1:\(port)", token: self.token)
@@ -154,7 +154,7 @@ struct ScratchAPIServer: Sendable {
         let token: String
 
         func get(_ path: String, accept: String = "application/json") async throws -> (status: UInt, body: Node) {
-            var request = HTTPClientRequest(url: self.url + path)
+            var request = HTTPClientRequest(url: try HTTPClient.checked(self.url + path))
             request.headers = ["Authorization": "Bearer \(self.token)", "Accept": accept]
             let response = try await self.http.execute(request, timeout: .seconds(90))
             let bytes = Array(try await response.body.collect(upTo: ScratchAPIServer.maxResponseBytes).readableBytesView)
