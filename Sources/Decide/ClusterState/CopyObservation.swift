@@ -9,6 +9,8 @@ package struct CopyObservation: Sendable, Hashable {
     package var observedSince: Timestamp?
     /// Nil until it has been listed.
     package var snapshots: SnapshotListing?
+    /// Whether that listing shows another cluster as the owner, and was made before this one could try to take the copy over.
+    package var isTakeoverPending = false
     /// Not current while files were lost, or copied out of order, since it was made.
     package var archives = ArchiveListing()
     /// The spool's WAL archive at the last time that the copy is known to have had all of it.

@@ -1,4 +1,5 @@
 import Backups
+import Platform
 import Resources
 import Testing
 
@@ -20,5 +21,25 @@ struct CopyBeforeCreationTests {
         let copy = try #require(decide(input).status.backup.copies.first)
         #expect(copy.reason == (isCreated ? "StoreNotOwned" : "CatchingUp"))
         #expect(copy.message.contains("supersedes") == isCreated)
+    }
+
+    @Test("A listing from before the takeover is no failure, and hides none", arguments: [false, true])
+    func pendingTakeover(isFailing: Bool) throws {
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
+        #expect(play.run { $0.isSettled })
+        var input = play.input
+        input.cluster.spec.backup?.copies = [BackupCopySpec(name: "offsite")]
+        var observed = CopyObservation(name: "offsite")
+        observed.snapshots = SnapshotListing(snapshots: [], damaged: [:])
+        observed.snapshots?.conflict = .otherCluster(uid: "deleted")
+        observed.isTakeoverPending = true
+        if isFailing {
+            observed.failure = BackupStoreProblem(BackupError(.unavailable, "it timed out"), since: input.now - .seconds(60))
+        }
+        input.observed.copies = [observed]
+        let copy = try #require(decide(input).status.backup.copies.first)
+        #expect(copy.reason == (isFailing ? "CopyFailed" : "CatchingUp"))
+        #expect(copy.ready == (isFailing ? Condition.Status.false : .unknown))
+        #expect(!copy.message.contains("supersedes"))
     }
 }

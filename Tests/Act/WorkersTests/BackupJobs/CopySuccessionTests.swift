@@ -8,6 +8,7 @@ import Testing
 @testable import Controller
 @testable internal import ExecutorFixtures
 @testable import Planning
+@testable internal import Workers
 
 @Suite("The copy of a cluster that is created again")
 struct CopySuccessionTests {
@@ -40,6 +41,29 @@ struct CopySuccessionTests {
         #expect(listing.others.isEmpty)
         #expect(listing.snapshots.map(\.name) == (try world.storedSnapshots().map(\.name)))
         #expect(world.status.backup.pendingRemovals.map(\.copy) == ["offsite"])
+    }
+
+    @Test("A conflict is provisional only until the cluster can try to take the copy over")
+    func deferredTakeover() async throws {
+        let world = try BackupFaultWorld(seed: 6)
+        defer { world.killController() }
+        world.addCopy()
+        world.startController()
+        try await world.run(for: .seconds(60))
+        var observed = try #require(world.controller?.lastInput?.observed)
+        let earlier = try #require(observed.snapshots?.snapshots.last?.labels.originUID)
+        var cluster = world.stored.cluster
+        func defers(from uid: String) -> Bool {
+            var listing = SnapshotListing(snapshots: [], damaged: [:])
+            listing.conflict = .otherCluster(uid: uid)
+            return CopyJob(cluster, ClusterPaths(cluster), observed, copy: 0).defersTakeover(of: listing)
+        }
+        #expect(!defers(from: earlier) && !defers(from: "stranger"))
+        observed.storeTrouble = BackupStoreProblem(BackupError(.unavailable, "it timed out"))
+        #expect(defers(from: earlier) && !defers(from: "stranger"))
+        observed.storeTrouble = nil
+        cluster.status = .init()
+        #expect(defers(from: earlier) && defers(from: "stranger"))
     }
 
     @Test("It passes to an external cluster, whose new timeline does not continue the earlier snapshots")

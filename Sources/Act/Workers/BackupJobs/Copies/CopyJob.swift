@@ -120,6 +120,13 @@ struct CopyJob: Sendable {
         }
     }
 
+    /// Whether a later job may take the copy from the cluster that has it, without any change by the user: this cluster is not
+    /// created yet, or the first store has passed to it from that one.
+    func defersTakeover(of listing: SnapshotListing) -> Bool {
+        guard !self.mayCopy, case .otherCluster(let uid)? = listing.conflict else { return false }
+        return (self.cluster.status.clusterID == nil && self.cluster.status.standby == nil) || self.earlierOwners.contains(uid)
+    }
+
     /// The results of verifying this copy.
     var verification: VerificationStatus? { self.cluster.status.backup[verificationOf: self.location.name] }
     var damagedSegments: Set<String> { self.verification?.damagedSegmentPaths ?? [] }

@@ -499,6 +499,7 @@ final class CopyWorker: Sendable {
         }
         self.state.withLock { state in
             state.observation.snapshots = listing
+            state.observation.isTakeoverPending = job.defersTakeover(of: listing)
             state.observation.archives = archives
             state.listedChanges = changes
         }

@@ -97,6 +97,8 @@ extension BackupRules {
                 let entry: Problem = wait.isTransient ? .copyNotOwnedYet : .copyNotOwned
                 return (entry, "Nothing is copied, because \(wait.why). It waits until \(wait.until).")
             }
+            // The conflict may end by itself, unless one of the failures below prevents the next listing.
+            if copy.isTakeoverPending { break }
             let remedy = if case .otherCluster(let uid) = conflict { ", or set spec.backup.supersedes: \(uid)" } else { "" }
             return (.copyNotOwned, "Nothing is copied, because \(conflict). Give it its own store\(remedy).")
         }
@@ -112,6 +114,9 @@ extension BackupRules {
     private func contentProblem(
         of copy: CopyObservation, _ catalog: BackupCatalog, _ spec: BackupCopySpec, _ status: BackupCopyStatus
     ) -> CopyProblem? {
+        if copy.isTakeoverPending {
+            return (.copyCatchingUp, "It has an earlier cluster's backups, and this cluster has not tried to take it over yet.")
+        }
         let remedy = "A new snapshot fixes that: \(self.cluster.howTo(.snapshot))"
         let newest = self.catalog.usableSnapshots.last?.name
         if let damage = copy.snapshots?.damaged.first(where: { $0.key == newest.map { "\($0).manifest.json" } })?.value {
