@@ -47,6 +47,12 @@ package final class ClusterController: Sendable {
     /// The last hour of a cluster. It has no samples unless this controller leads.
     package func trends(of cluster: EtcdCluster) -> TrendReport { self.clusterMetrics.trends(of: cluster) }
 
+    /// A cluster's backup copies as its last turn measured them, which can be minutes later than the stored status. Unless this
+    /// controller leads, they are the stored ones.
+    package func backupCopies(of cluster: EtcdCluster) -> [BackupCopyStatus] {
+        (self.clusterMetrics.latestStatus(of: cluster) ?? cluster.status).backup.copies
+    }
+
     /// Reconciles a cluster now, because its runtime has seen a change. Does nothing unless this controller leads.
     /// - Parameter key: The cluster's key in the state store.
     package func wake(_ key: String) { self.copies.withLock { $0 }?.wakeIfKnown(key) }

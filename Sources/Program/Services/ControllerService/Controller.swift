@@ -79,7 +79,8 @@ package enum Controller {
             return APIService(
                 store: StalenessReportingStore(memory.client), clock: clock, metrics: registry,
                 planner: Plans(
-                    plans: plans, files: files, objects: ObjectReader(memory.client), archives: everywhere, drills: drills),
+                    plans: plans, files: files, objects: ObjectReader(memory.client), archives: everywhere, drills: drills,
+                    controller: controller),
                 authorities: authorities, undeleter: supervisors, objects: supervisors, trends: controller.trends,
                 readiness: { memory.obstacles(to: controller).map(\.detail) },
                 listen: listener.address, security: listener.security, key: listener.key, version: Version.number,
@@ -353,6 +354,7 @@ private struct Plans: PlanProvider {
     /// Reads by path what is in any backup store.
     let archives: any Disk
     let drills: any DrillService
+    let controller: ClusterController
 
     func plan(for cluster: EtcdCluster, proposed: EtcdClusterSpec?) async throws -> Plan {
         let cluster = proposed == nil ? await self.files.noting(cluster) : cluster
@@ -363,7 +365,9 @@ private struct Plans: PlanProvider {
     func catchUp() async { await self.files.catchUp(with: self.objects) }
     func refusal(of cluster: ResourceIdentity) async -> String? { await self.files.refusal(of: cluster) }
     func backups(of cluster: EtcdCluster) async throws -> BackupReport {
-        try await self.plans.backups(of: cluster, disk: self.archives)
+        var measured = cluster
+        measured.status.backup.copies = self.controller.backupCopies(of: cluster)
+        return try await self.plans.backups(of: measured, disk: self.archives)
     }
 }
 

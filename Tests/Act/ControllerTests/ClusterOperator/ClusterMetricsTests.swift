@@ -31,6 +31,21 @@ struct ClusterMetricsTests {
         Set(self.lines.filter { !$0.hasPrefix("#") }.map { String($0.prefix { $0 != " " && $0 != "{" }) })
     }
 
+    @Test("The last turn's status is known for that cluster alone, and only while the controller leads")
+    func latestStatus() {
+        let stored = self.cluster()
+        #expect(self.metrics.latestStatus(of: stored) == nil)
+        var measured = stored
+        measured.status.backup.copies[0].recoveryWindow?.latest = Timestamp(seconds: 999)
+        self.metrics.show(measured)
+        #expect(self.metrics.latestStatus(of: stored) == measured.status)
+        var successor = stored
+        successor.metadata.uid = "successor"
+        #expect(self.metrics.latestStatus(of: successor) == nil)
+        self.metrics.forgetAll()
+        #expect(self.metrics.latestStatus(of: stored) == nil)
+    }
+
     /// All that a status can have. No word of `secret` may show.
     private func cluster(_ name: String = "orders", namespace: String = "default", secret: String = "") -> EtcdCluster {
         var metadata = ObjectMeta(name: name)

@@ -61,6 +61,13 @@ final class ClusterMetricsSource: Sendable {
         return TrendReport(time: self.clock.now(), samples: self.seen.withLock { $0[name]?.trends.samples ?? [] })
     }
 
+    /// The status of a cluster's last turn; nil if it has had none here.
+    func latestStatus(of cluster: EtcdCluster) -> EtcdClusterStatus? {
+        let identity = Self.identity(of: cluster)
+        let last = self.seen.withLock { $0[identity.name]?.cluster }
+        return last?.metadata.uid == identity.uid ? last?.status : nil
+    }
+
     /// Counts a turn that failed.
     func failed(_ namespace: String, _ name: String) {
         self.seen.withLock { $0[Name(namespace: namespace, name: name), default: Observation()].failures += 1 }
