@@ -211,6 +211,15 @@ struct BackupsCommandTests {
         #expect(empty == ["orders has no restorable snapshot."])
     }
 
+    @Test("An empty or unreadable first store says nothing about a copy")
+    func firstStoreOnly() {
+        var report = BackupReport(time: Self.report.time)
+        report.copies = [BackupCopyStatus(name: "offsite", store: "/offsite")]
+        #expect(BackupsView.lines(report, of: "orders").first == "orders has no restorable snapshot in the first store.")
+        report.isStoreUnreadable = true
+        #expect(BackupsView.lines(report, of: "orders").first?.hasSuffix("restored from in the first store.") == true)
+    }
+
     @Test("Of a bucket it says what it has without the controller's machine")
     func places() {
         var report = Self.report

@@ -12,10 +12,12 @@ package enum BackupsView {
         _ report: BackupReport, of cluster: String, hasArchive: Bool = false, isWide: Bool = false, style: Style = .plain
     ) -> [String] {
         var lines = self.problems(report, style) + [""]
+        // The snapshots are those of the first store, and say nothing about a copy.
+        let place = report.copies.isEmpty ? "" : " in the first store"
         if report.isStoreUnreadable {
-            lines.append("It is not known what \(cluster) can be restored from.")
+            lines.append("It is not known what \(cluster) can be restored from\(place).")
         } else if report.snapshots.isEmpty {
-            lines.append("\(cluster) has no restorable snapshot.")
+            lines.append("\(cluster) has no restorable snapshot\(place).")
         } else {
             lines += self.times(report) + self.places(report)
             if let newest = report.newestCommand {
