@@ -63,12 +63,17 @@ extension Problem {
         .copyLacksSnapshot, .copyAwaitsSnapshot, .copySnapshotDamaged, .copyArchiveDamaged, .copyInColdStorage,
     ]
 
+    private static let renewCopy: Advice = {
+        $0.resumeRemedy ?? $0.remedy("Take a snapshot, which the copy gets too", quorate: "snapshot")
+    }
+
     package static let copyFailed = Problem(
         finding: "CopyFailed", .critical, in: .copyFailing, coversOtherReasons: true,
         meaning: """
             A request to a copy's store failed, or the copy is [another store under a second \
             name](backup-stores.md#two-names-for-one-store). Fix the error in the message. The controller retries.
-            """)
+            """,
+        remedy: Self.advise("Fix the cause. The controller retries by itself."))
     /// A copy stays ready for the first 30 seconds of a failure.
     package static let copyBrieflyFailed = Self.copyFailed.variant(.unknown)
     package static let copyBehind = Problem(
@@ -76,20 +81,26 @@ extension Problem {
         meaning: """
             A copy lags. Fix the error in the message, or check whether the copy's store is slow. WAL that has left the spool \
             needs the first store.
-            """)
+            """,
+        remedy: Self.advise("Check whether the copy's store is slow or failing, and see the controller's log."))
     package static let copyCatchingUp = Problem(
         finding: "CatchingUp", .unknown, in: .copyUnknown, coversOtherReasons: true,
         meaning: "A copy is not known to have the latest writes yet. Wait: a new copy first gets the oldest WAL that it keeps.")
-    package static let copyMissing = Self.storeMissing.variant(.critical, in: .copyFailing)
-    package static let copyNotOwned = Self.storeNotOwned.variant(.critical, in: .copyFailing)
-    package static let copyNotOwnedYet = Self.storeNotOwned.variant(.unknown, in: .copyUnknown)
-    package static let copyLacksSnapshot = Self.noSnapshot.variant(
+    package static let copyMissing = Self.storeMissing.variant(
         .critical, in: .copyFailing,
-        remedy: { $0.resumeRemedy ?? Remedy() })
+        remedy: Self.advise("Mount the copy's volume again. To fill it again instead, change its name in spec.backup.copies."))
+    package static let copyNotOwned = Self.storeNotOwned.variant(
+        .critical, in: .copyFailing,
+        remedy: Self.advise("Resolve the conflict over the copy's store, or name another store in spec.backup.copies."))
+    package static let copyNotOwnedYet = Self.storeNotOwned.variant(.unknown, in: .copyUnknown)
+    package static let copyLacksSnapshot = Self.noSnapshot.variant(.critical, in: .copyFailing, remedy: Self.renewCopy)
     package static let copyAwaitsSnapshot = Self.noSnapshot.variant(.unknown, in: .copyUnknown)
-    package static let copySnapshotDamaged = Self.damagedSnapshot.variant(.critical, in: .copyFailing)
-    package static let copyArchiveDamaged = Self.archiveDamaged.variant(.critical, in: .copyFailing)
-    package static let copyInColdStorage = Self.inColdStorage.variant(.critical, in: .copyFailing)
+    package static let copySnapshotDamaged = Self.damagedSnapshot.variant(
+        .critical, in: .copyFailing, remedy: Self.renewCopy)
+    package static let copyArchiveDamaged = Self.archiveDamaged.variant(
+        .critical, in: .copyFailing, remedy: Self.renewCopy)
+    package static let copyInColdStorage = Self.inColdStorage.variant(
+        .critical, in: .copyFailing, remedy: Self.renewCopy)
 }
 
 // MARK: The heartbeat, and the keys of Secrets

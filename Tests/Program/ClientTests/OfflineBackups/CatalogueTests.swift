@@ -31,6 +31,12 @@ struct CatalogueTests {
         }
     }
 
+    @Test func aFailingCopyHasARemedy() {
+        for problem in Problem.ofCopies where problem.display?.title != nil {
+            #expect(!problem.remedy(self.healthy.cluster).text.isEmpty, "\(problem.reason)")
+        }
+    }
+
     @Test func checkShowsAFinding() {
         // `check` judges the ages again, by its own limits.
         for problem in Problem.all where problem.isFinding && !AgeLimits.isAboutAge(BackupFinding(problem, "")) {
