@@ -328,6 +328,17 @@ struct InitialDataTests {
         #expect(decide(input).action?.name == "ResolveTarget")
     }
 
+    @Test("A bootstrap.restore without from uses the backups of a lost cluster of the same name")
+    func lostClusterWithoutFrom() throws {
+        var source = RestoreSource()
+        source.isEndOfArchive = true
+        let play = Self.recreated(Self.recovered(by: .object), retainsData: false, wasLost: true) { $0.restore = source }
+        let newest = try #require(play.model.snapshots.last)
+        var snapshots: [String] = []
+        if case .resolveTarget(let query)? = decide(play.input).action { snapshots = query.snapshots.map(\.uri) }
+        #expect(snapshots.last == newest.uri)
+    }
+
     @Test("Mode Auto does not start empty over files that may be backups", arguments: ["snapshot.db", "lost+found"])
     func foreignFiles(name: String) {
         var bootstrap = BootstrapSpec()

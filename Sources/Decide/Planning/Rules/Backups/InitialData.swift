@@ -132,7 +132,7 @@ extension RuleContext {
     }
 
     /// The snapshots of the last cluster of this name, oldest first, unless the user has chosen to do without them.
-    private var predecessorSnapshots: [SnapshotManifest] {
+    var predecessorSnapshots: [SnapshotManifest] {
         guard let listing = self.input.observed.snapshots else { return [] }
         if case .otherCluster(let uid)? = listing.conflict { return listing.others.filter { $0.labels.uid == uid } }
         let others = listing.others.filter { $0.labels.cluster == self.name && !$0.labels.uid.contains("/") }

@@ -93,8 +93,12 @@ extension RuleContext {
         } else if source.from == nil {
             guard let listing = self.input.observed.snapshots else { return .missing(self.unreadableStore) }
             question.snapshots = listing.snapshots
+            // A new cluster inherits a deleted cluster's snapshots, but those of a lost one keep their uid.
+            if restore == nil, question.snapshots.isEmpty {
+                question.snapshots = self.predecessorSnapshots.filter { $0.labels.cluster == self.name }
+            }
             question.damagedSnapshots = self.status.backup.verification?.results(for: []).damagedSnapshots ?? [:]
-            guard !listing.snapshots.isEmpty || !question.survivors.isEmpty else { return .missing(self.noSnapshot(source)) }
+            guard !question.snapshots.isEmpty || !question.survivors.isEmpty else { return .missing(self.noSnapshot(source)) }
         }
         if let restore, !self.isOpenEndedPromotion(restore) { Self.pin(&question, to: restore) }
         // The entries after the last revision, such as new leases, belong to a switchover too.
