@@ -33,6 +33,8 @@ class Store(ABC):
         self.name = name
         #: Whether a mishap keeps hosts from reading the store's files.
         self.is_away = False
+        #: The store whose volume is mounted at this one's path while it is away, if there is one.
+        self.stand_in: Store | None = None
         #: When a mishap last began or ended here, by `time.monotonic()`.
         self.disturbed_at: float | None = None
         #: How often a mishap has removed files.

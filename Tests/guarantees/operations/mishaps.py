@@ -235,7 +235,9 @@ def _fail_store(attempt: Attempt, store: Store) -> None:
     else:
         store.unmount()
         if how == "mounted twice" and others:
-            store.mount(attempt.random.choice(others))
+            other = attempt.random.choice(others)
+            store.mount(other)
+            store.stand_in = other
     store.is_away, store.disturbed_at = how != "full" or not isinstance(store, Directory), time.monotonic()
     world.log(f"  the store {store.name} is {how}")
 
@@ -243,6 +245,7 @@ def _fail_store(attempt: Attempt, store: Store) -> None:
         if isinstance(store, Directory):
             store.set_full(False)
         store.bring_back()
+        store.stand_in = None
         store.is_away, store.disturbed_at = False, time.monotonic()
 
     world.begin_fault(f"the store {store.name} has failed", attempt.arguments["steps"], end)

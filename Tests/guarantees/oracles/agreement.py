@@ -64,10 +64,12 @@ def _has_pin(store: Store, name: str) -> bool:
 def _restores_work(world: World, cluster: Cluster, checked: Verdict) -> Problem:
     stored = cluster.stored_object()
     # A standby's default restore is its promotion.
-    store = world.store_of(stored, "spec.standby.store" if "standby" in stored.get("status", {}) else "spec.backup.store")
+    is_standby = "standby" in stored.get("status", {})
+    store = world.store_of(stored, "spec.standby.store" if is_standby else "spec.backup.store")
     if not checked.passes or not store:
         return None
-    if store.is_away:
+    # A standby follows whichever site's store is at the path, so the restore below must work from that one.
+    if store.is_away and not (is_standby and store.stand_in):
         return "check-passes-without-store", f"the store {store.name} cannot be read"
     identity = lookup(stored, "spec.backup.encryption.identityFile", ALL_IDENTITIES)
     identity = identity if identity.startswith("/srv/") else ALL_IDENTITIES
