@@ -17,7 +17,7 @@ extension Hosts {
             throw RuntimeError(.refused, "\(process.name) does not run on a joined host")
         }
         let place = try await self.link(to: host).takeOver(process, as: member, of: cluster)
-        _ = try await self.members(of: cluster, on: host, answers: true, acts: true)
+        try await self.record(member, of: cluster, on: host)
         return place
     }
 }

@@ -82,14 +82,18 @@ package final class Hosts: Runtime {
     /// The machine that a member is on.
     private func machine(of member: String, _ cluster: RuntimeConfiguration) throws(RuntimeError) -> String {
         let found = self.state.withLock { state in
-            state.places.values.filter { record in
-                record.cluster == cluster.directoryName && record.members.contains { $0.place.name == member }
-            }.map { (name: $0.host, answers: state.machines[$0.host].map { $0.failure == nil } ?? false) }
+            state.places.values.filter { $0.cluster == cluster.directoryName }.flatMap { record in
+                record.members.filter { $0.place.name == member }.map { process in
+                    var process = process
+                    process.isUnreachable = state.machines[record.host].map { $0.failure != nil } ?? true
+                    return HostedMember(host: record.host, process: process, isRecorded: true)
+                }
+            }
         }
-        guard let machine = found.first(where: \.answers) ?? found.first else {
+        guard let chosen = found.min(by: HostedMember.precedes) else {
             throw RuntimeError(.refused, "\(member) is not provisioned on any host")
         }
-        return machine.name
+        return chosen.host
     }
 
     // MARK: Looking
@@ -125,54 +129,79 @@ package final class Hosts: Runtime {
         self.state.withLock { $0.clusters[cluster.directoryName] = cluster }
         try await self.lookWhereNotLeading()
         let machines = self.state.withLock { $0.machines.mapValues { $0.failure == nil } }
-        let found = await withTaskGroup(of: Result<[MemberProcess], RuntimeError>.self) { group in
-            for (machine, responses) in machines {
+        let listings = await withTaskGroup(of: (String, Result<[MemberProcess]?, RuntimeError>).self) { group in
+            for (machine, responds) in machines {
                 group.addTask {
                     do throws(RuntimeError) {
-                        return .success(try await self.members(of: cluster, on: machine, answers: responses, acts: acts))
+                        return (machine, .success(responds ? try await self.list(cluster, on: machine, acts: acts) : nil))
                     } catch {
-                        return .failure(error)
+                        return (machine, .failure(error))
                     }
                 }
             }
-            return await group.reduce(into: []) { $0.append($1) }
+            return await group.reduce(into: [String: Result<[MemberProcess]?, RuntimeError>]()) { $0[$1.0] = $1.1 }
         }
-        var all: [MemberProcess] = []
-        for result in found { all += try result.get() }
-        // One name on two machines: the member was replaced while one of them did not answer.
-        var members: [String: MemberProcess] = [:]
-        for member in all where members[member.place.name].map({ $0.isUnreachable }) ?? true {
-            members[member.place.name] = member
-        }
-        return members.values.sorted { $0.place.name < $1.place.name }
-    }
-
-    /// The members on one machine; as they were last seen where it does not answer.
-    /// - Throws: A refusal, as where another controller has taken over.
-    func members(
-        of cluster: RuntimeConfiguration, on machine: String, answers: Bool, acts: Bool
-    ) async throws(RuntimeError) -> [MemberProcess] {
-        // One that was forgotten meanwhile refuses nothing.
-        if answers, let link = try? self.link(to: machine) {
-            do throws(RuntimeError) {
-                let members = try await link.members(of: cluster, acts: acts)
-                if acts { await self.remember(members, of: cluster, on: machine) }
-                return members
-            } catch {
-                if acts, error.code == .refused {
-                    // By the places that it had there, a former controller finds out for good.
-                    _ = await self.remembered(cluster, on: machine)
-                    throw error
-                }
-                self.log.warning("\(error)")
+        var all: [HostedMember] = []
+        var responded: [String] = []
+        for (machine, listing) in listings {
+            if let listed = try listing.get() {
+                responded.append(machine)
+                all += listed.map { HostedMember(host: machine, process: $0, isRecorded: false) }
+                continue
+            }
+            for var process in await self.remembered(cluster, on: machine) {
+                process.isUnreachable = true
+                all.append(HostedMember(host: machine, process: process, isRecorded: true))
             }
         }
-        let known = await self.remembered(cluster, on: machine)
-        return known.map { member in
-            var member = member
-            member.isUnreachable = true
-            return member
+        for (index, member) in all.enumerated() where all.count(where: { $0.name == member.name }) > 1 {
+            all[index].isRecorded = await self.remembered(cluster, on: member.host).contains { $0.place.name == member.name }
         }
+        let (members, leftovers) = HostedMember.resolve(all)
+        for machine in responded where acts {
+            let own = all.filter { $0.host == machine && !leftovers.contains($0) }
+            await self.remember(own.map(\.process), of: cluster, on: machine)
+        }
+        for leftover in leftovers where acts && !leftover.process.isUnreachable { await self.moveAside(leftover, of: cluster) }
+        return members
+    }
+
+    /// The members on one machine; nil if it does not tell.
+    /// - Throws: A refusal, as where another controller has taken over.
+    private func list(
+        _ cluster: RuntimeConfiguration, on machine: String, acts: Bool
+    ) async throws(RuntimeError) -> [MemberProcess]? {
+        // One that was forgotten meanwhile refuses nothing.
+        guard let link = try? self.link(to: machine) else { return nil }
+        do throws(RuntimeError) {
+            return try await link.members(of: cluster, acts: acts)
+        } catch {
+            if acts, error.code == .refused {
+                // By the places that it had there, a former controller finds out for good.
+                _ = await self.remembered(cluster, on: machine)
+                throw error
+            }
+            self.log.warning("\(error)")
+            return nil
+        }
+    }
+
+    /// After a failure, the next listing finds it again.
+    private func moveAside(_ leftover: HostedMember, of cluster: RuntimeConfiguration) async {
+        let name = leftover.name
+        do throws(RuntimeError) {
+            _ = try await self.link(to: leftover.host).retire(name, of: cluster, label: "leftover")
+            self.log.notice("\(name) is on another host, so its unused directory on \(leftover.host) was moved aside")
+        } catch {
+            self.log.warning("the unused directory of \(name) could not be moved aside: \(error)")
+        }
+    }
+
+    /// Records where a new member is. Other new directories there may be leftovers, which only a listing of all hosts shows.
+    func record(_ member: String, of cluster: RuntimeConfiguration, on machine: String) async throws(RuntimeError) {
+        guard let listed = try await self.list(cluster, on: machine, acts: true) else { return }
+        let names = await self.remembered(cluster, on: machine).map(\.place.name) + [member]
+        await self.remember(listed.filter { names.contains($0.place.name) }, of: cluster, on: machine)
     }
 
     private func remembered(_ cluster: RuntimeConfiguration, on machine: String) async -> [MemberProcess] {
@@ -241,7 +270,7 @@ package final class Hosts: Runtime {
     ) async throws(RuntimeError) -> MemberLocation {
         guard let host else { throw RuntimeError(.refused, "\(member) needs a host") }
         let place = try await self.link(to: host).provision(member, of: cluster, security: security)
-        _ = try await self.members(of: cluster, on: host, answers: true, acts: true)
+        try await self.record(member, of: cluster, on: host)
         return place
     }
 

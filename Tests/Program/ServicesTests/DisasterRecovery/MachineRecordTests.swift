@@ -190,7 +190,7 @@ struct MachineRecordTests {
 }
 
 /// The part of a controller that machines see.
-private struct TestController {
+struct TestController {
     let path: String
     let keyFile: String
     let store: EmbeddedStore
@@ -246,22 +246,22 @@ private struct TestController {
     }
 }
 
-/// The agent of the machine `a`.
-private enum TestAgent {
+/// The agent of one machine.
+enum TestAgent {
     static func run(
-        in path: String, joining controller: TestController, _ body: () async throws -> Void
+        named name: String = "a", in path: String, joining controller: TestController, _ body: () async throws -> Void
     ) async throws {
         let (disk, pair, port) = (RealDisk(), KeyPair(), try Loopback.freePorts(1)[0])
-        let identity = AgentIdentity(directory: "\(path)/a")
+        let identity = AgentIdentity(directory: "\(path)/\(name)")
         let request = JoinRequest(
-            token: "\(try await controller.issuer.token())", name: "a", host: "127.0.0.1", port: port, labels: [:],
+            token: "\(try await controller.issuer.token())", name: name, host: "127.0.0.1", port: port, labels: [:],
             publicKey: pair.publicKey, machine: try identity.machine(on: disk))
         try identity.store(try await controller.issuer.admit(request, from: "127.0.0.1"), key: pair, on: disk)
         var settings = ProcessRuntime.Settings()
         settings.portDirectory = "\(path)/ports"
         let (running, begin) = AsyncStream.makeStream(of: Void.self)
         let agent = try Agent(
-            .init(directory: "\(path)/a", host: "127.0.0.1", port: port, version: "1"), identity: identity,
+            .init(directory: "\(path)/\(name)", host: "127.0.0.1", port: port, version: "1"), identity: identity,
             runtime: ProcessRuntime(settings: settings), disk: disk, clock: SystemClock(),
             log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }, onRunning: { begin.finish() })
         let life = Task {

@@ -86,7 +86,9 @@ extension MembershipRules {
 extension RuleContext {
     /// Whether something else has the name that a new member was to get.
     func isTaken(_ name: String) -> Bool {
-        self.runtime.needsFreshNames && self.view[name] == nil && self.input.observed.takenNames.contains(name)
+        if self.runtime.needsFreshNames { return self.view[name] == nil && self.input.observed.takenNames.contains(name) }
+        // A host that does not respond still has a directory of that name. If no other host is free, it is waited for.
+        return self.view.abandoned.contains(name) && !self.availableHosts(for: self.operation?.move).isEmpty
     }
 
     /// Whether a member's pod was asked for, and has not been up yet.
