@@ -48,6 +48,10 @@ package struct ActionID: Sendable, Hashable {
         self.kind = kind
         self.subjects = subjects
     }
+
+    /// The host on which a Provision begins; nil for other actions. If the same Provision fails again, it has failed there:
+    /// a member that was provisioned is left out of the next attempt.
+    package var firstProvisionedHost: String? { self.kind == .provision ? self.subjects.dropFirst().first : nil }
 }
 
 /// What plans, retries, jobs and cluster modes need to know about a kind of action.

@@ -21,6 +21,7 @@ extension ClusterMemory {
             self.failures[key]?.last += jump
         }
         for member in self.defragmented.keys { self.defragmented[member]? += jump }
+        for host in self.failedHosts.keys { self.failedHosts[host]? += jump }
         for member in self.metrics.keys { self.metrics[member]?.shift(by: jump) }
         self.leaderTransfers = self.leaderTransfers.map { $0 + jump }
         self.checkpointAttempts?.last += jump

@@ -14,6 +14,8 @@ package struct ClusterMemory: Sendable, Hashable {
     package var strays: [String: Int] = [:]
     /// How many learners in a row were removed because they did not respond.
     package var abandonedLearners = 0
+    /// When a member was last given up on each host that responded all the while. Kept until a voter is healthy there.
+    package var failedHosts: [String: Timestamp] = [:]
     /// The reason of the WAL archive's problem in the last turn. `BackupReady` may show a more serious one instead.
     package var archiveProblemReason: String?
     /// The name of the newest whole snapshot at the time when each damaged file of the store was found, by the file's name.

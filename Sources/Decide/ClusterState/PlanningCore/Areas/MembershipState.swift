@@ -1,3 +1,4 @@
+package import Platform
 package import Resources
 
 /// The rules that create, adopt, scale, repair, upgrade and delete members.
@@ -28,6 +29,7 @@ package struct MembershipState: AreaState {
     package var caughtUp: [String: Int]
     package var strays: [String: Int]
     package var abandonedLearners: Int
+    package var failedHosts: [String: Timestamp]
     package var reportedUnreachable: [String: Bool]
     package var vanished: Set<String>
     package var exitedMembers: Set<String>
@@ -55,6 +57,7 @@ package struct MembershipState: AreaState {
         self.caughtUp = all.memory.caughtUp
         self.strays = all.memory.strays
         self.abandonedLearners = all.memory.abandonedLearners
+        self.failedHosts = all.memory.failedHosts
         self.reportedUnreachable = all.memory.reportedUnreachable
         self.vanished = all.memory.vanished
         self.exitedMembers = all.exitedMembers
@@ -83,6 +86,7 @@ package struct MembershipState: AreaState {
         all.memory.caughtUp = self.caughtUp
         all.memory.strays = self.strays
         all.memory.abandonedLearners = self.abandonedLearners
+        all.memory.failedHosts = self.failedHosts
         all.memory.reportedUnreachable = self.reportedUnreachable
         all.memory.vanished = self.vanished
         all.exitedMembers = self.exitedMembers

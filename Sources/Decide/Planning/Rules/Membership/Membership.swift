@@ -15,6 +15,7 @@ extension MembershipRules {
         }
         guard !self.withholdUntilSnapshot() else { return nil }
         self.countStrays()
+        self.forgetFailuresOfSoundHosts()
         self.reportBlockedDrain()
         if let refusal = self.userRefusal {
             self.withholdChange(because: refusal)
@@ -171,7 +172,10 @@ extension MembershipRules {
                 .addLearner(member: name, peerURL: process.place.peerURL, via: self.view.endpoints),
                 why: "A new member joins as a learner, so that quorum is not at risk.")
         }
-        if process.data == .lost { return self.removeLearner(name, id: entry.id, "its data is lost") }
+        if process.data == .lost {
+            self.recordFailure(onHostOf: member)
+            return self.removeLearner(name, id: entry.id, "its data is lost")
+        }
         // Rolling restarts wait for this operation, which cannot end with the options that the spec has corrected.
         if let member, member.refusal != nil, self.outdated.contains(member) {
             return self.removeLearner(name, id: entry.id, "it refuses the controller, and its options are outdated")
@@ -181,18 +185,20 @@ extension MembershipRules {
         if self.runtime.reschedulesMembers, isAway, let member, self.isOverdue(member) {
             return self.removeLearner(name, id: entry.id, "its pod has been unavailable for too long")
         }
-        // One that could never be started is kept: another would fail in the same way.
-        if process.pid != nil || process.isUnreachable || process.data == .present,
+        // One that could never be started is kept, unless its host may be the cause: another would fail in the same way.
+        if process.pid != nil || process.isUnreachable || process.data == .present || self.hasUntriedHost,
             let silence = self.memory.absences.unhealthy[name]
         {
-            if silence >= self.learnerTimeout {
+            let timeout = self.learnerTimeout(on: process.place.host)
+            if silence >= timeout {
                 self.state.abandonedLearners += 1
+                self.recordFailure(onHostOf: member)
                 return self.removeLearner(name, id: entry.id, "it has been unhealthy for too long")
             }
             if silence >= Absences.timeout, member?.response == nil {
                 self.block(
                     "Promote \(name)", "it does not respond",
-                    until: "it responds, or is replaced after \(self.learnerTimeout.components.seconds) s", isTransient: true)
+                    until: "it responds, or is replaced after \(timeout.components.seconds) s", isTransient: true)
             }
         }
         if process.pid == nil { return self.startLearner(name) }
@@ -200,9 +206,11 @@ extension MembershipRules {
     }
 
     /// How long a learner may be unhealthy before it is given up. It does not respond while it receives the database, so the
-    /// time doubles with each learner in a row that was given up.
-    private var learnerTimeout: Duration {
+    /// time doubles with each learner in a row that was given up. A host that has failed before gets no extra time while
+    /// another is untried.
+    private func learnerTimeout(on host: String?) -> Duration {
         let first = max(self.spec.recovery.memberLossReplaceAfter, .seconds(10)) + self.input.cluster.status.allowance.transfer
+        if let host, self.lastFailure(on: host) != nil, self.hasUntriedHost { return first }
         return Backoff(base: first, cap: first * 64).longestDelay(after: self.memory.abandonedLearners + 1)
     }
 
@@ -360,6 +368,8 @@ extension MembershipRules {
                 continue
             }
             guard self.mayRemove(member) else { continue }
+            // Lost data explains itself, and a replacement on the same host keeps the clients' URL.
+            if !member.isLost { self.recordFailure(onHostOf: member) }
             let isWanted = !self.isAdopting || self.takesMoreOver(replacing: member.name)
             if isWanted, self.mayReturn(member.name), self.spare == nil {
                 return self.beginAddition(replacing: member.name, as: self.repair(of: member))

@@ -30,8 +30,8 @@ extension MembershipRules {
             yielding: self.runtime.provisionsAsynchronously && self.view.isQuorate)
     }
 
-    /// The best machine for one more member: where the fewest of this cluster's are in its zone, then the fewest of other
-    /// clusters' are on it, then by name. Nil where none is free.
+    /// The best machine for one more member: one on which none has failed, or else failed longest ago; then where the fewest
+    /// of this cluster's are in its zone, then the fewest of other clusters' are on it, then by name. Nil where none is free.
     /// - Parameter others: Machines that were chosen just now.
     func freeHost(besides others: [String]) -> String? {
         guard let wanted = self.spec.runtime.hosts else { return nil }
@@ -44,6 +44,11 @@ extension MembershipRules {
         let free = self.availableHosts(for: self.operation?.move).filter { !others.contains($0.name) }
         let former = self.formerHosts
         return free.min { left, right in
+            let failures = (left: self.lastFailure(on: left.name), right: self.lastFailure(on: right.name))
+            if failures.left != failures.right {
+                guard let first = failures.left, let second = failures.right else { return failures.left == nil }
+                return first < second
+            }
             if former.contains(left.name) != former.contains(right.name) { return former.contains(left.name) }
             let (own, other) = (zones.count { $0 == zone(left) }, zones.count { $0 == zone(right) })
             // A restore keeps clients' addresses, but not at the cost of the spread over zones.
@@ -52,6 +57,27 @@ extension MembershipRules {
             }
             return (own, left.others, left.name) < (other, right.others, right.name)
         }?.name
+    }
+
+    /// When a member was last given up on a host, or repeatedly could not be provisioned there. That an agent responds shows
+    /// neither that its disk works nor that it reaches the other hosts.
+    func lastFailure(on host: String) -> Timestamp? {
+        let provisions = self.memory.failures.filter { $0.key.firstProvisionedHost == host && $0.value.isFinal(at: self.now) }
+        return (provisions.map(\.value.last) + [self.memory.failedHosts[host]].compactMap(\.self)).max()
+    }
+
+    /// Whether a host is free on which no member has failed.
+    var hasUntriedHost: Bool { self.freeHost(besides: []).map { self.lastFailure(on: $0) == nil } ?? false }
+
+    /// Called when a member is given up. A host that does not respond gets no member anyway, and may be sound when it returns.
+    mutating func recordFailure(onHostOf member: MemberView?) {
+        guard self.spec.runtime.hosts != nil, let member, let host = member.host, !member.isUnreachable else { return }
+        self.state.failedHosts[host] = self.now
+    }
+
+    mutating func forgetFailuresOfSoundHosts() {
+        guard !self.memory.failedHosts.isEmpty else { return }
+        for host in self.view.voters.filter(\.isHealthy).compactMap(\.host) { self.state.failedHosts[host] = nil }
     }
 
     /// Whether the last restore moved a member's data aside on this host.
