@@ -217,12 +217,14 @@ package final class LogArchiver {
     private func read(_ log: String, _ commit: Commit?) throws -> (committed: [RaftEntry], isAtEnd: Bool) {
         guard var follower = self.follower else { preconditionFailure("the caller attaches") }
         let records: [LogFollower.Record]
-        do throws(WALError) { records = try follower.poll() } catch {
-            // The member has purged what was not read yet. The next round finds where the archive can continue.
-            if error.code == .missingSegment { self.follower = nil }
+        do throws(WALError) {
+            records = try follower.poll()
+            if records.isEmpty { try follower.verifyTail() }
+        } catch {
+            // Without a follower, the next round finds where the archive can continue.
+            if !self.keepsPosition(after: error) { self.follower = nil }
             throw error
         }
-        if records.isEmpty { try follower.verifyTail() }
         self.follower = follower
         let commit = self.isLog(of: commit?.member) ? commit : nil
         let committed: [RaftEntry]
@@ -237,6 +239,15 @@ package final class LogArchiver {
             throw ArchiveError("\(log): \(error.reason); a new WAL archive is started")
         }
         return (committed, records.isEmpty || follower.isAtEnd)
+    }
+
+    /// Whether the next read should be at the same place in the member's WAL. In general that place may be gone: a segment on
+    /// another host is read by its path, so it cannot be read to its end once the member has purged it.
+    private func keepsPosition(after error: WALError) -> Bool {
+        // Opening the WAL again reads a segment from its start, which an unsteady network might never allow to finish.
+        if ArchiveError(wrapping: error).unreachablePath != nil { return true }
+        // Damage is reported in every round for as long as it is there.
+        return error.code == .corrupt && (try? self.disk.stat(error.path)) != nil
     }
 
     /// - Parameter laterCommit: See ``RevisionBatch/laterCommit``.
