@@ -202,6 +202,10 @@ struct BackupsCommandTests {
             text.split(separator: "\n").contains { $0.split(separator: " ").suffix(3) == ["UNTIL", "VERIFIED", "SNAPSHOT"] })
         #expect(text.contains("  now  ") && text.contains("  orders-x: its hash is another\n"))
         #expect(text.contains("Note\n  no scheduled snapshots are taken\n"))
+        report.revisionOnly = [report.gaps[0]]
+        #expect(
+            BackupsView.lines(report, of: "orders").filter { $0.hasSuffix("only by revision") }
+                == ["  2026-12-13T00:00:00Z to 2026-12-14T00:00:00Z, which can be restored only by revision"])
         report.gaps.removeFirst()
         report.revisionOnly = report.gaps
         #expect(BackupsView.lines(report, of: "orders").contains { $0.hasSuffix("which can be restored only by revision") })

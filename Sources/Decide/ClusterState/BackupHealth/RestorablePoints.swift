@@ -26,13 +26,18 @@ package struct RestorablePoints {
             .sorted { ($0.times.lowerBound, $0.times.upperBound) < ($1.times.lowerBound, $1.times.upperBound) }
     }
 
-    /// The times between two periods whose writes are all in the WAL archive, oldest first.
-    package var revisionOnly: [ClosedRange<Timestamp>] {
-        let periods = self.periods
-        return zip(periods, periods.dropFirst()).compactMap { earlier, later in
-            let isSameRange = earlier.clusterID == later.clusterID && earlier.rangeStart == later.rangeStart
-            return isSameRange ? earlier.times.upperBound...max(earlier.times.upperBound, later.times.lowerBound) : nil
+    /// The times whose writes are all in the WAL archive, oldest first. Each reaches from one period to the last one that the
+    /// same WAL continues to without a gap. Between its periods, writes can be restored only by revision.
+    package var archivedTimes: [ClosedRange<Timestamp>] {
+        var spans: [RestorePlanner.Period] = []
+        for period in self.periods {
+            if let last = spans.last, last.clusterID == period.clusterID, last.rangeStart == period.rangeStart {
+                spans[spans.count - 1].times = last.times.lowerBound...max(last.times.upperBound, period.times.upperBound)
+            } else {
+                spans.append(period)
+            }
         }
+        return spans.map(\.times)
     }
 
     /// The newest period of the current timeline. Nil after a gap in the WAL archive, until a snapshot follows it.

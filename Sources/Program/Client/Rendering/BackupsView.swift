@@ -214,19 +214,20 @@ package enum BackupsView {
         }
         let head = "Any point in time from \(window.earliest) to \(window.latest) can be restored"
         guard !report.gaps.isEmpty else { return ["\(head)."] }
-        // Gaps that only a snapshot parts are told as one.
-        var runs: [(gap: RecoveryWindow, snapshots: Int)] = []
+        // Gaps of one kind that only a snapshot parts are told as one.
+        var runs: [(gap: RecoveryWindow, snapshots: Int, isArchived: Bool)] = []
         for gap in report.gaps {
-            if let last = runs.last, last.gap.latest == gap.earliest {
-                runs[runs.count - 1] = (RecoveryWindow(earliest: last.gap.earliest, latest: gap.latest), last.snapshots + 1)
+            let isArchived = report.revisionOnly.contains(gap)
+            if let last = runs.last, last.gap.latest == gap.earliest, last.isArchived == isArchived {
+                runs[runs.count - 1].gap.latest = gap.latest
+                runs[runs.count - 1].snapshots += 1
             } else {
-                runs.append((gap, 0))
+                runs.append((gap, 0, isArchived))
             }
         }
         return ["\(head), except:"]
-            + runs.map { gap, count in
+            + runs.map { gap, count, isArchived in
                 let rest = count == 0 ? "" : ", where there \(count == 1 ? "is" : "are") only \(Human.count(count, "snapshot"))"
-                let isArchived = report.revisionOnly.contains { $0.earliest == gap.earliest }
                 return "  \(gap.earliest) to \(gap.latest)\(isArchived ? ", which can be restored only by revision" : rest)"
             }
     }

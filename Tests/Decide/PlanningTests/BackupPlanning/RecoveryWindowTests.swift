@@ -47,6 +47,29 @@ struct RecoveryWindowTests {
         #expect(decide(idle.input).status.backup.recoveryWindow == RecoveryWindow(earliest: idle.start, latest: idle.input.now))
     }
 
+    @Test(
+        "Two outages around a moment of archiving are offered by revision only if no entry is lost", arguments: [false, true])
+    func briefResumption(isPurged: Bool) throws {
+        var (input, start) = try Self.afterOutage(writes: 25)
+        var snapshot = try #require(input.observed.snapshots?.snapshots.first)
+        let first = snapshot.lastEntry
+        var brief = SegmentSummary(
+            directory: "/archive", name: "1.wal", clusterID: snapshot.labels.clusterID, after: first + 10, last: first + 20)
+        brief.runs = [TimeRun(TimeMark(index: first + 20, time: start + .milliseconds(350_500)))]
+        input.observed.archives.segments.append(brief)
+        if isPurged {
+            input.observed.archive?.base = LogPosition(index: first + 30, term: 1)
+            snapshot.name = "after-the-gap"
+            snapshot.number += 1
+            snapshot.contents.raftIndex = first + 35
+            snapshot.labels.takenAt = start + .seconds(400)
+            input.observed.snapshots?.snapshots.append(snapshot)
+        }
+        let report = BackupAccount.report(input)
+        #expect(report.gaps == [RecoveryWindow(earliest: start + .seconds(300), latest: start + .seconds(400))])
+        #expect(report.revisionOnly == (isPurged ? [] : report.gaps))
+    }
+
     @Test("A new leader keeps it until the store has been listed", arguments: [false, true], [false, true])
     func newLeader(hasSnapshots: Bool, hasArchiver: Bool) throws {
         var (input, start) = try Self.afterOutage(writes: 0)

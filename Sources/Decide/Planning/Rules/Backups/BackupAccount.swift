@@ -230,9 +230,10 @@ package enum BackupAccount {
             window.latest = max(window.latest, part.latest)
         }
         report.window = window
-        let revisionOnly = points.revisionOnly
+        // A period without a whole second is not listed, so one gap may join archived times and lost ones.
+        let archived = points.archivedTimes
         report.revisionOnly = report.gaps.filter { gap in
-            revisionOnly.contains { $0.lowerBound < gap.latest && gap.earliest < $0.upperBound }
+            archived.contains { $0.lowerBound.seconds <= gap.earliest.seconds && gap.latest <= $0.upperBound.roundedUp }
         }
         guard builder.spec.backup?.archive != nil || ClusterPaths(builder.cluster).backups.isInBucket else { return }
         // While the store cannot be listed, what the status said of it last still holds.
