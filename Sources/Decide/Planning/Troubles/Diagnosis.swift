@@ -26,6 +26,8 @@ package struct Diagnosis: Sendable {
     package let members: [Member]
     /// The revision at which all of several voters have the same HashKV; nil if that was not shown.
     package let hashesAgreeAt: Int64?
+    /// Whether the endpoints lead to several clusters with one ID. That is then the first problem.
+    package let isSplit: Bool
     /// The most urgent first.
     package private(set) var problems: [Problem]
     /// What could not be checked, and why: a sentence each.
@@ -33,7 +35,8 @@ package struct Diagnosis: Sendable {
 
     /// - Parameter metrics: Each member's samples, oldest first.
     package init(
-        _ cluster: EtcdCluster, _ observed: ObservedCluster, metrics: [String: [MemberMetrics]], data: DataCheck, now: Timestamp
+        _ cluster: EtcdCluster, _ observed: ObservedCluster, metrics: [String: [MemberMetrics]], data: DataCheck,
+        endpoints: EndpointSurvey = EndpointSurvey(), now: Timestamp
     ) {
         var input = DecisionInput(
             cluster: cluster, requests: Requests(), observed: observed, memory: ClusterMemory(), now: now, zones: [:])
@@ -55,7 +58,9 @@ package struct Diagnosis: Sendable {
         self.status = result.status
         self.members = result.status.members.map { Member($0, histories[$0.name] ?? MetricsHistory()) }
         self.hashesAgreeAt = data.proven == .same && data.last?.hashes.count != 1 ? data.last?.revision : nil
+        self.isSplit = endpoints.splitBrain != nil
         self.problems = result.troubles.map { Problem(summary: $0.what, message: $0.message, remedy: $0.remedy.text) }
+        self.check(endpoints, observed)
         self.checkVersions()
         for learner in self.status.members where learner.state == .learner && learner.unhealthySince != nil {
             self.problems.append(
@@ -85,6 +90,17 @@ package struct Diagnosis: Sendable {
             self.notChecked.append("The expiry of certificates\(files.isEmpty ? "" : " other than \(files)").")
         }
         if data.proven == nil { self.notChecked.append("HashKV: \(data.last?.failure ?? "no comparison was completed").") }
+    }
+
+    private mutating func check(_ endpoints: EndpointSurvey, _ observed: ObservedCluster) {
+        if let problem = endpoints.splitBrain {
+            self.problems.insert(problem, at: 0)
+            self.notChecked.append("The clusters other than that of the table. Run diagnose with the endpoints of each.")
+        } else if let membership = observed.membership, observed.external?.revision != nil,
+            observed.external?.isProxied == false
+        {
+            self.problems += endpoints.formerMembers(of: membership)
+        }
     }
 
     private mutating func checkVersions() {

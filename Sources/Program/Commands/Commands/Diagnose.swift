@@ -102,7 +102,7 @@ struct Diagnose: AsyncParsableCommand {
         await examiner.close()
         switch self.output {
         case .spec:
-            guard diagnosis.status.clusterID != nil else {
+            guard diagnosis.status.clusterID != nil, !diagnosis.isSplit else {
                 throw CommandError(.failed, diagnosis.problems.first?.message ?? "no member responds")
             }
             var spec = access.spec

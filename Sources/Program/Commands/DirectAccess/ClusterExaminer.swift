@@ -36,6 +36,7 @@ struct ClusterExaminer {
         var observed = await self.probe.observe(self.access.spec, cluster.status)
         observed.certificateFiles = self.access.expiry
         let members = observed.members.filter { $0.status != nil }
+        let endpoints = await self.survey(observed)
         var (metrics, data) = ([String: [MemberMetrics]](), DataCheck())
         if let seconds, !members.isEmpty {
             output.note("Measuring \(Human.count(members.count, "member")) for \(seconds) s, then comparing their data.\n")
@@ -46,7 +47,47 @@ struct ClusterExaminer {
             }
         }
         let now = metrics.values.joined().map(\.time).max() ?? SystemClock().now()
-        return Diagnosis(cluster, observed, metrics: metrics, data: data, now: now)
+        return Diagnosis(cluster, observed, metrics: metrics, data: data, endpoints: endpoints, now: now)
+    }
+
+    /// Reads each endpoint by itself. An observation has only one for each member ID, and only one member list.
+    private func survey(_ observed: ObservedCluster) async -> EndpointSurvey {
+        var survey = EndpointSurvey()
+        let endpoints = Set(self.access.spec.endpoints + observed.members.filter { $0.status != nil }.map(\.endpoint))
+        guard endpoints.count > 1, let clusterID = observed.membership?.clusterID else { return survey }
+        let statuses = await withTaskGroup(of: (String, StatusResponse?).self) { group in
+            for endpoint in endpoints {
+                let client = self.connect(endpoint)
+                group.addTask { (endpoint, try? await client.status()) }
+            }
+            return await group.reduce(into: [String: StatusResponse]()) { $0[$1.0] = $1.1 }
+        }.filter { $0.value.header.clusterID == clusterID }
+        survey.memberIDs = statuses.mapValues(\.header.memberID)
+        var serving = statuses.filter { $0.value.leader != 0 && !$0.value.isLearner }.keys.sorted()
+        for _ in 0..<2 {
+            for endpoint in serving {
+                if let sample = try? await self.sample(endpoint) {
+                    survey.samples.append(sample)
+                } else {
+                    serving.removeAll { $0 == endpoint }
+                }
+            }
+        }
+        return survey
+    }
+
+    private func sample(_ endpoint: String) async throws(EtcdError) -> EndpointSurvey.Sample {
+        let client = self.connect(endpoint)
+        let read = try await client.range(RangeRequest(key: ClusterFingerprint.kubeSystemKey, keysOnly: true))
+        let status = try await client.status()
+        let list = try await client.memberList(MemberListRequest(linearizable: false))
+        // etcd's grpc-proxy lists itself instead of the members, without a header.
+        return EndpointSurvey.Sample(
+            endpoint: endpoint, read: read.header, status: status, members: list.header.clusterID == 0 ? [] : list.members)
+    }
+
+    private func connect(_ endpoint: String) -> any EtcdConnection {
+        self.connector.connect(to: [endpoint], timeout: .seconds(5), as: self.access.credentials)
     }
 
     func encryptionNotes(_ diagnosis: Diagnosis) async -> [String] {
@@ -61,7 +102,7 @@ struct ClusterExaminer {
 
     func largestResources(_ diagnosis: Diagnosis, _ output: Output) async -> [UsageReport.Row] {
         guard let member = diagnosis.members.first(where: { $0.status.dbSize > 0 }) else { return [] }
-        let client = self.connector.connect(to: [member.status.endpoint], timeout: .seconds(5), as: self.access.credentials)
+        let client = self.connect(member.status.endpoint)
         do {
             return Array(try await LiveObjects(client, KeyLayout()).largestResources().prefix(5))
         } catch {
