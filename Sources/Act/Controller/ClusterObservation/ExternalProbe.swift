@@ -7,7 +7,7 @@ package import Resources
 /// Observes a cluster through its client API alone, and changes nothing.
 package struct ExternalProbe: Sendable {
     /// The key in which kube-apiserver announces its compactions.
-    static let compactionKey = Array("compact_rev_key".utf8)
+    package static let compactionKey = Array("compact_rev_key".utf8)
     /// How many client URLs of the member list are tried.
     private static let maxDiscoveredURLs = 64
 

@@ -78,7 +78,7 @@ struct ClusterExaminer {
 
     private func sample(_ endpoint: String) async throws(EtcdError) -> EndpointSurvey.Sample {
         let client = self.connect(endpoint)
-        let read = try await client.range(RangeRequest(key: ClusterFingerprint.kubeSystemKey, keysOnly: true))
+        let read = try await client.range(RangeRequest(key: ExternalProbe.compactionKey, keysOnly: true))
         let status = try await client.status()
         let list = try await client.memberList(MemberListRequest(linearizable: false))
         // etcd's grpc-proxy lists itself instead of the members, without a header.
