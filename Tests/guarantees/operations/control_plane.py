@@ -236,7 +236,10 @@ def replace_host(attempt: Attempt) -> None:
             # Its heartbeat would pass for the new host's.
             own, other = (world.heartbeats.url_file(label) for label in (plane.label, "lost"))
             lost.write(SPEC_FILE, lost.path(SPEC_FILE).read_text().replace(own, other))
-            time.sleep(20)
+            # The user stops it when told to, as the runbook says.
+            if wait_for(lambda: f"Stop etcd on {lost.name}," in plane.quorate("check", plane.name, host=host).text, 60, 2):
+                lost.require("sh", "-c", "mv /etc/kubernetes/manifests/etcd.yaml /etc/kubernetes/; systemctl stop etcd")
+                lost.sync()
 
 
 OBJECT_COMMANDS = ("undelete", "undo", "revert", "reindex")

@@ -111,6 +111,8 @@ def _alerts_agree(world: World, cluster: Cluster, checked: Verdict) -> Problem:
     alerts = {alert for alert in world.prometheus.firing(world.controllers) if alert.cluster == cluster.name}
     world.seen |= {alert.name for alert in alerts}
     missing = checked.severities - {alert.severity for alert in alerts}
+    # One host's failure is only a warning while another host reports on the cluster.
+    missing -= {"critical" for alert in alerts if alert.name == "QuorateHostFailing"}
     stored = cluster.stored_object()
     # The promise leaves out a cluster that asks for no backups, which `check` always fails.
     is_excluded = stored and lookup(stored, "spec.backup") is None and not lookup(stored, "status.backup.lastScheduledTime")
