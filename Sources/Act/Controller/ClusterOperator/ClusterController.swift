@@ -38,7 +38,7 @@ package final class ClusterController: Sendable {
         self.baseDirectory = baseDirectory
         self.zones = zones
         self.metrics = metrics
-        let clusterMetrics = ClusterMetricsSource(clock: clock)
+        let clusterMetrics = ClusterMetricsSource(clock: clock, host: ProcessEnvironment.hostName)
         self.clusterMetrics = clusterMetrics
         metrics.registry.add { clusterMetrics.read() }
         self.log = log

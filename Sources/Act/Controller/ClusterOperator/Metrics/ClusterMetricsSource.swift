@@ -34,11 +34,16 @@ final class ClusterMetricsSource: Sendable {
     private static let deletionNoticePeriod: Duration = .seconds(3600)
 
     private let clock: any WallClock
+    private let host: String
     private let seen = Mutex<[Name: Observation]>([:])
     /// Drills' copies and deleted clusters, each with the uptime at which it was last seen.
     private let unmonitored = Mutex<[Identity: Duration]>([:])
 
-    init(clock: any WallClock) { self.clock = clock }
+    /// - Parameter host: The name of the controller's host.
+    init(clock: any WallClock, host: String = "") {
+        self.clock = clock
+        self.host = host
+    }
 
     /// Takes what was seen of a cluster.
     func show(_ cluster: EtcdCluster, _ histories: [String: MetricsHistory] = [:]) {
@@ -120,5 +125,6 @@ final class ClusterMetricsSource: Sendable {
         }
         return EtcdCluster.metrics.map { $0.reading(of: clusters) } + MeasuredMember.metrics.map { $0.reading(of: members) }
             + [MetricReading(metric: .reconcileErrors, samples: failures), self.monitoredReading(of: clusters)]
+            + [MetricReading(metric: .backupHostTerm, samples: clusters.compactMap { $0.termSample(on: self.host) })]
     }
 }

@@ -130,6 +130,7 @@ extension LiveSupervisor {
         case .forget:
             try await self.stores.flushArchive(of: cluster, before: action)
             try await self.stores.releaseStore(of: cluster, places, self.runtime)
+            self.state.withLock { $0.isForgotten = true }
             await self.replica.remove(of: cluster, places)
             if cluster.mode.runsMembers {
                 try await self.runtime.release(places.cluster)

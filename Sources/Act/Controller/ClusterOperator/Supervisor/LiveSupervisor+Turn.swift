@@ -26,6 +26,8 @@ extension LiveSupervisor {
         var hasElected = false
         /// Whether the store was last listed with a claim. A new cluster makes none until its ID is stored.
         var hasClaimedStore = false
+        /// Whether the cluster's deletion is complete, so that this host leaves its election for good.
+        var isForgotten = false
     }
 
     /// What can change without a decision, and makes the workers' results void. For example, an archiver that has not heard of

@@ -125,7 +125,11 @@ final class LiveSupervisor: ClusterSupervisor {
             }
             self.workers.close()
             await self.workers.wait(atMost: Self.gracePeriod)
-            if ending == .handOver { await self.externalTasks?.releaseLease() }
+            if self.state.withLock({ $0.isForgotten }) {
+                await self.externalTasks?.retire()
+            } else if ending == .handOver {
+                await self.externalTasks?.releaseLease()
+            }
         }.value
     }
 }
