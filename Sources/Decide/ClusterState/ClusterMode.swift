@@ -39,8 +39,12 @@ package enum ClusterMode: Sendable, Hashable {
     package var conditions: [ConditionKind] { self.runsMembers ? Self.managedConditions : Self.externalConditions }
 
     private static let managedConditions = ConditionKind.evaluated.filter {
-        ![.rollbackDetected, .standby, .encryptionKeysAtRisk, .retentionDiffers, .policyDiffers].contains($0)
+        !Self.externalOnly.contains($0)
     }
+    private static let externalOnly: Set<ConditionKind> = [
+        .rollbackDetected, .restoreIncomplete, .secondCluster, .standby, .encryptionKeysAtRisk, .retentionDiffers,
+        .policyDiffers,
+    ]
     private static let externalConditions = ConditionKind.evaluated.filter { !Self.managedOnly.contains($0) }
     private static let managedOnly: Set<ConditionKind> = [
         .dataLost, .allMembersUpdated, .recovering, .hibernated, .standbyReady, .removedDataKept, .membersShareNode,

@@ -14,6 +14,10 @@ package enum ElectionObservation: Sendable, Hashable {
         package var currentCluster: String
         /// The value of `spec.backup.supersedes` that takes the store over.
         package var token: String
+        /// Says that a restore has replaced the cluster at the endpoints, which still serves, and which hosts to stop.
+        package var replacement: String?
+        /// False once the store's current cluster is known to have no writer that sees a quorum.
+        package var mayCurrentClusterServe = false
 
         package init(currentCluster: String, token: String) {
             self.currentCluster = currentCluster
@@ -50,6 +54,12 @@ package enum ElectionObservation: Sendable, Hashable {
         package var supportsFailover = true
         package var exclusion: Exclusion?
         package var missedRestores: [MissedRestore] = []
+        /// Why each of the writer's `stoppedHosts` cannot take over, as a sentence.
+        package var hostProblems: [String: String] = [:]
+        /// Says that a restore is half done, and how to continue it.
+        package var incompleteRestore: String?
+        /// Says that two clusters serve, and which hosts to stop.
+        package var secondCluster: String?
         /// Where the writer's backups stand, all hexadecimal.
         package var clusterID: String?
         package var timelineID: String?
@@ -62,8 +72,14 @@ package enum ElectionObservation: Sendable, Hashable {
         /// Says that the cluster at the endpoints is not the store's current one, and what to do; nil if it is.
         package var exclusionMessage: String? {
             guard let exclusion else { return nil }
+            if let secondCluster { return secondCluster }
+            if let replacement = exclusion.replacement {
+                guard !exclusion.mayCurrentClusterServe else { return replacement }
+                return "\(replacement) No controller reports that the restored cluster serves. Only if that is lost for good, "
+                    + "keep this one instead, and set spec.backup.supersedes: \(exclusion.token)"
+            }
             let missed = self.missedRestores.first(where: \.isOwn)
-            if let missed, missed.awaitsHost { return missed.advice }
+            if let missed, missed.awaitsHost || exclusion.mayCurrentClusterServe { return missed.advice }
             let host = self.writer.host.isEmpty ? "" : ", last written from \(self.writer.host)"
             return "This cluster is not backed up: its store has the backups of another cluster, "
                 + "\(exclusion.currentCluster)\(host). Restore those, or give this cluster its own store in spec.backup.store; "
@@ -71,6 +87,9 @@ package enum ElectionObservation: Sendable, Hashable {
                 + exclusion.token
                 + (missed.map { "\n\($0.advice)" } ?? "")
         }
+
+        /// Why one of the writer's `stoppedHosts` cannot take over, as a sentence.
+        package func problem(of host: String) -> String { self.hostProblems[host] ?? "\(host) cannot take the backups over." }
 
         /// Whether the lease describes another controller's work, which a cluster with this status is to follow.
         package func isInherited(by status: EtcdClusterStatus, uid: String) -> Bool {

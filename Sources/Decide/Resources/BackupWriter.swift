@@ -8,14 +8,9 @@ package struct BackupWriter: Sendable, Hashable {
     package var host: String
     /// Whether the writer is another controller.
     package var isPassive: Bool
-    /// The hosts that have reported to this writer that they stand by, and those that no longer do. Empty on a standby.
+    /// The other hosts that could take over, and those that could not. Empty while this controller cannot read the store.
     package var standbyHosts: [String] = []
     package var stoppedHosts: [String] = []
-
-    /// The message about one of ``stoppedHosts``.
-    package static func stoppedMessage(_ host: String) -> String {
-        "\(host) has stopped reporting that it stands by: its controller is down, or cannot use etcd or the backup store."
-    }
 
     package init(uid: String, term: Int64, host: String, isPassive: Bool) {
         self.uid = uid
@@ -34,11 +29,11 @@ extension BackupWriter: Fielded {
         list.field("host", &self.host, .text, "The host of the controller that writes the backups.")
         list.field("standby", &self.isPassive, .bool, "Whether that is another controller.")
         list.field(
-            "standbyHosts", &self.standbyHosts, .list(of: .text), "On the writer: the hosts that are ready to take over.",
+            "standbyHosts", &self.standbyHosts, .list(of: .text), "The hosts that are ready to take over.",
             isOmitted: self.standbyHosts.isEmpty)
         list.field(
             "stoppedHosts", &self.stoppedHosts, .list(of: .text),
-            "On the writer: the hosts that no longer report that. Each is listed for a week.",
+            "The hosts that cannot take over. One that is absent is listed for a week.",
             isOmitted: self.stoppedHosts.isEmpty)
     }
 }
@@ -46,6 +41,17 @@ extension BackupWriter: Fielded {
 extension EtcdClusterStatus {
     /// Whether another controller writes this external cluster's backups, and maintains it.
     package var isPassive: Bool { self.backup.writer?.isPassive == true }
+
+    /// Whether the cluster at this controller's endpoints is another one than that whose backups the store has.
+    package var isExcluded: Bool { self.isPassive && self.conditions.has(.standby, .false) }
+
+    /// Whether `backup.writer` is only what this controller saw before it lost its access to the store.
+    package var isWriterUnconfirmed: Bool {
+        let failures = [Problem.leaseUnavailable.reason, Problem.leaseRenewalFailed.reason]
+        return self.backup.findings.contains {
+            failures.contains($0.reason) || $0.conditionKind == .backupReady && $0.severity == .unknown && $0.preventsRestore
+        }
+    }
 
     /// The cluster ID that an external cluster must have: the spec's, unless a restore replaced that, or the last known.
     package func pinnedClusterID(_ spec: ExternalSpec) -> String? {

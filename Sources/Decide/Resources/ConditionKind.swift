@@ -38,6 +38,10 @@ package enum ConditionKind: String, Sendable, CaseIterable, CustomStringConverti
     case predecessorBackups = "PredecessorBackups"
     /// True until the rollback is accepted.
     case rollbackDetected = "RollbackDetected"
+    /// Present while `restore-host` has restored too few hosts for a quorum.
+    case restoreIncomplete = "RestoreIncomplete"
+    /// Present while a cluster that a restore has replaced, or a restored copy, serves beside the one that is backed up.
+    case secondCluster = "SecondCluster"
     /// What a standby controller has instead of `BackupReady`.
     case standby = "Standby"
     case encryptionKeysAtRisk = "EncryptionKeysAtRisk"

@@ -7,7 +7,7 @@ extension Metric {
     ]
 
     /// Made of a cluster's object.
-    package static let ofClusters = EtcdCluster.metrics.map(\.metric)
+    package static let ofClusters = EtcdCluster.metrics.map(\.metric) + [.backupHostTerm]
 
     /// Made of what members themselves measure. Names end as etcd's do, where it has the metric.
     package static let ofMembers: [Metric] = [
@@ -102,6 +102,13 @@ extension Metric {
     package static let backupFindings = Metric(
         "quorate_backup_findings", .gauge, labels: Self.cluster + ["severity", "reason", "condition"],
         "Number of findings about the backups. Absent while there are none.")
+    /// The uid is the same on all hosts of one external cluster, and tells it from others of its name.
+    package static let backupHostTerm = Metric(
+        "quorate_backup_host_term", .gauge, labels: Self.cluster + ["uid", "backup_host", "role"],
+        "The term of an external cluster's writer, as this host last saw it. Its own role is writer, standby or excluded.")
+    static let backupHostReady = Metric(
+        "quorate_backup_host_ready", .gauge, labels: Self.cluster + ["backup_host"],
+        "For each host that the backup store lists: 1 if it writes an external cluster's backups, or could take over.")
     static let damagedBackups = Metric(
         "quorate_backup_damaged", .gauge, labels: Self.cluster, "Stored snapshots that were found damaged.")
     static let backupFailures = Metric(
@@ -208,6 +215,11 @@ extension EtcdCluster {
         MetricRow(.copyWindowStart) { $0.copySamples(\.recoveryWindow?.earliest.seconds) },
         MetricRow(.copyWindowEnd) { $0.copySamples(\.latest?.seconds) },
         MetricRow(.backupFindings) { $0.findingSamples },
+        MetricRow(.backupHostReady) { cluster in
+            guard let writer = cluster.status.backup.writer, !cluster.status.isWriterUnconfirmed else { return [] }
+            let ready = ([writer.host] + writer.standbyHosts).filter { !$0.isEmpty }
+            return ready.map { cluster.sample(1, $0) } + writer.stoppedHosts.map { cluster.sample(0, $0) }
+        },
         MetricRow(.damagedBackups) { cluster in
             cluster.status.backup.verification.map { verification in
                 [cluster.sample(Double(verification.proofs.count { $0.result == .damaged }))]
@@ -215,6 +227,14 @@ extension EtcdCluster {
         },
         MetricRow(.backupFailures) { [$0.sample(Double($0.status.backup.failedSnapshots))] },
     ]
+
+    /// The sample of ``Metric/backupHostTerm``; nil unless this controller takes part in the election of a writer.
+    /// - Parameter host: The name of its host.
+    package func termSample(on host: String) -> Metric.Sample? {
+        guard let writer = self.status.backup.writer else { return nil }
+        let role = self.status.isExcluded ? "excluded" : writer.isPassive ? "standby" : "writer"
+        return self.sample(Double(writer.term), writer.uid, host, role)
+    }
 
     /// - Parameter labels: What follows the cluster's name and namespace.
     private func sample(_ value: Double, _ labels: String...) -> Metric.Sample {

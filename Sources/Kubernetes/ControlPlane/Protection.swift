@@ -117,6 +117,7 @@ package struct Protection: Sendable {
     ) async throws -> (plan: ProtectionPlan, service: ProtectionService) {
         try await blocking {
             let unit = try ProtectionService.unit(on: self.system)
+            try ProtectionService.checkMetrics(at: self.request.metricsAddress, unit: unit)
             var plan = try self.plan(isProvisional: isProvisional)
             let clusters = [plan.cluster, plan.effective] + self.host.otherClusters + (running ?? []).map(\.effective)
             var confinement: ServiceConfinement?

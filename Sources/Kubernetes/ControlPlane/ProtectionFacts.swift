@@ -13,6 +13,8 @@ package struct ProtectionRequest: Sendable {
     package var credentials: [UInt8]?
     package var authority: [UInt8]?
     package var usesInstanceProfile = false
+    /// Where the service is to serve its metrics; nil to leave that as it is.
+    package var metricsAddress: HostAndPort?
     /// The value for `spec.backup.supersedes`.
     package var supersedes: String?
     /// The command line after the program's name, for a refusal that prints the command to run instead.

@@ -42,6 +42,7 @@ package struct ProtectionPlan: Sendable {
     var spools: [String] { [self.paths.privateSpool, self.paths.bucketSpool] }
     /// Variables for the service, each as `NAME=VALUE`.
     var environment: [String] { self.request.usesInstanceProfile ? ["AWS_EC2_METADATA_DISABLED=false"] : [] }
+    var metricsAddress: HostAndPort? { self.request.metricsAddress }
     var canDecrypt: Bool { self.recipients.isEmpty || self.identities.contains { self.recipients.contains("\($0.recipient)") } }
 
     static func path(_ suffix: String, of cluster: EtcdCluster) -> String {
@@ -146,7 +147,9 @@ package struct ProtectionPlan: Sendable {
                 ? "\nAdd --from \(shellQuoted(self.store)), and the flags for its credentials and identity." : ""
             return CommandError(.unsafe, missed.advice + access)
         }
-        let owner = (record.current.map { ", \($0)" } ?? "") + (record.lease.map { ", from \($0.host)" } ?? "")
+        let owner =
+            (record.current.map { ", \($0)" } ?? "")
+            + (record.lease.flatMap { $0.host.isEmpty ? nil : ", from \($0.host)" } ?? "")
         let relation =
             switch standing {
             case .copy: ", a restored copy of it"
@@ -156,6 +159,9 @@ package struct ProtectionPlan: Sendable {
         var message =
             "\(self.store) has the backups of another etcd cluster\(owner). This host has \(self.host.fingerprint)\(relation). "
             + "Give it its own store or prefix, as in --store s3://BUCKET/PREFIX"
+        if standing == .replaced {
+            message += "\nIf the restored cluster serves, stop etcd on this host. \(MissedRestore.replacement)"
+        }
         if standing != .foreign, let token = record.lease?.takeoverToken {
             message += "\nIf it is to replace the other cluster, stop that one and add: --supersedes \(token)"
         }

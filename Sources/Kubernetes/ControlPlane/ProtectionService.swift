@@ -13,6 +13,9 @@ package struct ProtectionService: Sendable {
     private static let accessDropIn = "/etc/systemd/system/quorate.service.d/protect.conf"
     /// Sorts before the `override.conf` of `systemctl edit`, which therefore wins.
     private static let confinementDropIn = "/etc/systemd/system/quorate.service.d/confinement.conf"
+    private static let metricsDropIn = "/etc/systemd/system/quorate.service.d/metrics.conf"
+    /// The default of `quorate run --metrics-listen`. A variable leaves the unit's command line, which may be the user's, alone.
+    package static let metricsVariable = "QUORATE_METRICS_LISTEN"
 
     /// A file to create or replace.
     struct File: Sendable, Hashable {
@@ -54,6 +57,17 @@ package struct ProtectionService: Sendable {
         return text
     }
 
+    /// Refuses an address for the metrics that the unit's own flag would override.
+    static func checkMetrics(at address: HostAndPort?, unit: String) throws(CommandError) {
+        let command = unit.replacing("\\\n", with: " ").split(separator: "\n").last { $0.hasPrefix("ExecStart=") } ?? ""
+        let words = command.split { " \t=\"'".contains($0) }
+        guard let address, let own = words.drop(while: { $0 != "--metrics-listen" }).dropFirst().first,
+            HostAndPort(String(own)) != address
+        else { return }
+        throw CommandError(
+            .usage, "\(self.name) has --metrics-listen \(own) already. Change or remove that with: sudo systemctl edit quorate")
+    }
+
     /// Changes nothing.
     /// - Parameters:
     ///   - confinement: Nil to leave the service unconfined.
@@ -64,7 +78,12 @@ package struct ProtectionService: Sendable {
         func property(_ name: String) throws(CommandError) -> String {
             try system.run(["systemctl", "show", "--property=\(name)", "--value", Self.name]).filter { !$0.isWhitespace }
         }
-        let dropIns = try Self.dropIns(confinement, environment: plan.environment, on: system)
+        let metrics = plan.metricsAddress.map { "\(Self.metricsVariable)=\($0)" }
+        var dropIns = try Self.dropIns(confinement, environment: plan.environment, on: system)
+        if let metrics, let address = plan.metricsAddress {
+            let unit = "[Service]\nEnvironment=\"\(metrics)\"\n"
+            dropIns.append(File(Self.metricsDropIn, Array(unit.utf8), purpose: "serves metrics at \(address)", isSecret: false))
+        }
         var (changes, originals) = ([File](), [String: [UInt8]]())
         for file in dropIns + plan.files {
             let original = try system.read(file.path)
@@ -75,8 +94,9 @@ package struct ProtectionService: Sendable {
         let pid = try property("MainPID")
         // An interrupted run may have written the drop-ins without restarting the service.
         let environment = (try? system.read("/proc/\(pid)/environ"))?.split(separator: 0).map(Array.init) ?? []
-        let isConfined = confinement?.paths.environment.allSatisfy { environment.contains(Array($0.utf8)) } ?? true
-        self.needsRestart = changes.contains(where: dropIns.contains) || !isConfined || !Self.hasAccess(pid, on: system)
+        let variables = (confinement?.paths.environment ?? []) + [metrics].compactMap(\.self)
+        let isApplied = variables.allSatisfy { environment.contains(Array($0.utf8)) }
+        self.needsRestart = changes.contains(where: dropIns.contains) || !isApplied || !Self.hasAccess(pid, on: system)
         self.wasRunning = responds || (Int(pid) ?? 0) != 0
         self.wasEnabled = try property("UnitFileState") == "enabled"
         self.changes = changes

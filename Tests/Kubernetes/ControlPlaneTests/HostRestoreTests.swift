@@ -151,6 +151,20 @@ struct HostRestoreTests {
         #expect(message.contains("undone or superseded"))
     }
 
+    @Test("A restore whose first host is lost is cancelled from a host that still has the old data")
+    func cancelledElsewhere() throws {
+        let (first, second) = (try RestoreModel(1, self.files), try RestoreModel(2, self.files))
+        try first.restore()
+        #expect(first.output.contains("cp-2, cp-3 may still accept writes"))
+        var options = HostRestoreOptions()
+        options.clusterID = try self.restores().last?.replacedClusterID
+        try HostRestore.undo(options, destination: second.destination, io: second)
+        #expect(try self.restores().map(\.state) == [.pending], "a preview changes nothing")
+        options.isApproved = true
+        try HostRestore.undo(options, destination: second.destination, io: second)
+        #expect(try self.restores().map(\.state) == [.abandoned] && second.data == RestoreModel.original && !second.wasStopped)
+    }
+
     @Test("--new-restore on every host begins one restore")
     func newRestoreEverywhere() throws {
         let hosts = try (1...3).map { try RestoreModel($0, self.files) }

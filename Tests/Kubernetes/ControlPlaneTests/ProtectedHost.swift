@@ -32,6 +32,7 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
     static let spec = "/etc/quorate/cp.yaml"
     static let key = "/etc/quorate/cp.agekey"
     static let dropIn = "/etc/systemd/system/quorate.service.d/confinement.conf"
+    static let metricsDropIn = "/etc/systemd/system/quorate.service.d/metrics.conf"
     static let object = "/var/lib/quorate/controller/cp"
 
     let model: ModelHost
@@ -51,7 +52,7 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
         self.fingerprint = fingerprint
     }
 
-    func protection(identity: String? = nil, recipients: [String] = []) throws -> Protection {
+    func protection(identity: String? = nil, recipients: [String] = [], metrics: String? = nil) throws -> Protection {
         var spec = EtcdClusterSpec()
         spec.external = ExternalSpec()
         spec.external?.endpoints = ["http://127.0.0.1:2379"]
@@ -59,6 +60,7 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
         spec.backup?.store.directory = DirectoryStoreSpec(path: "/mnt/backups")
         var request = ProtectionRequest(cluster: EtcdCluster(metadata: ObjectMeta(name: "cp"), spec: spec))
         request.recipients = recipients
+        request.metricsAddress = metrics.flatMap { HostAndPort($0) }
         if let bytes = identity.map({ Array($0.utf8) }) {
             request.identities = [IdentityFile(try AgeIdentity.all(in: bytes, from: "key"), contents: bytes)]
         }
@@ -109,7 +111,8 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
         }
         if starts {
             try self.model.put("CapAmb:\t0000000000000004\n", at: "/proc/7/status")
-            try self.model.put((self.model.text(at: Self.dropIn) ?? "").replacing("\"", with: "\0"), at: "/proc/7/environ")
+            let units = [Self.dropIn, Self.metricsDropIn].compactMap(self.model.text).joined()
+            try self.model.put(units.replacing("\"", with: "\0"), at: "/proc/7/environ")
         }
         if command.first == "systemctl", self.state.withLock({ $0.isRunning }), let spec = try self.read(Self.spec) {
             try self.write(spec, to: Self.object)

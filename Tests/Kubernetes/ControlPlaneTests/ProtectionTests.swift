@@ -52,6 +52,24 @@ struct ProtectionTests {
         #expect(advice.contains("  quorate rehearse /mnt/backups --identity cp.agekey"))
     }
 
+    @Test("Turning the metrics on restarts the service once, and later runs keep them")
+    func metrics() async throws {
+        let host = try ProtectedHost("h1", self.store)
+        try await host.protect()
+        for address in ["[::]:7303", "[::]:7303", nil] { _ = try await host.protection(metrics: address).run() }
+        #expect(host.model.text(at: ProtectedHost.metricsDropIn)?.contains("\"QUORATE_METRICS_LISTEN=[::]:7303\"") == true)
+        #expect(host.state.withLock { $0.starts } == 2)
+    }
+
+    @Test("An address for the metrics is refused if the unit's own flag would override it")
+    func overriddenMetrics() throws {
+        let unit = "# --metrics-listen 0.0.0.0:1\nExecStart=quorate run /etc/quorate\n"
+        let edited = unit + "ExecStart=\nExecStart=quorate run \\\n  --metrics-listen=127.0.0.1:7303\n"
+        try ProtectionService.checkMetrics(at: HostAndPort("0.0.0.0:7303"), unit: unit)
+        try ProtectionService.checkMetrics(at: HostAndPort("127.0.0.1:7303"), unit: edited)
+        #expect(throws: CommandError.self) { try ProtectionService.checkMetrics(at: HostAndPort("0.0.0.0:7303"), unit: edited) }
+    }
+
     @Test("Whichever step of a first run fails, only the new identity is left, and the next run uses it")
     func failedFirstRun() async throws {
         for step in 0... {

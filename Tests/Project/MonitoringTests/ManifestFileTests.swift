@@ -35,7 +35,10 @@ import Testing
 
     @Test func emergenciesLinkToTheirRunbooks() {
         let alerts = (Alert.ofClusters + Alert.ofMembers).filter { $0.link.hasPrefix("docs/emergency/") }
-        #expect(alerts.map(\.name) == ["QuorateNotActing", "QuorateClusterAbsent", "EtcdQuorumLost", "EtcdQuorumLost"])
+        let ofClusters = [
+            "QuorateNotActing", "QuorateClusterAbsent", "EtcdQuorumLost", "EtcdTwoClusters", "EtcdRestoreIncomplete",
+        ]
+        #expect(alerts.map(\.name) == ofClusters + ["EtcdQuorumLost"])
     }
 
     @Test func theGuideCountsTheRules() {
@@ -98,14 +101,60 @@ import Testing
 
 /// Prometheus understands them as they are meant.
 @Suite(.enabled(if: Promtool.isEnabled)) struct PromtoolTests {
+    private static let hostCases = Repository.path("Tests/Project/MonitoringTests/Rules/hosts.yaml")
+
     /// Each alert comes where its trouble is, and no other with it.
     @Test func alertsCome() throws {
         #expect(try Promtool.complaints("check", "rules", Repository.path("manifests/alerts.yaml")) == "")
         let cases = Repository.path("Tests/Project/MonitoringTests/Rules/alerts.yaml")
         #expect(try Promtool.complaints("test", "rules", cases) == "")
         // A new alert needs its case there.
-        let text = TemporaryDirectory.readText(cases)
+        let text = TemporaryDirectory.readText(cases) + TemporaryDirectory.readText(Self.hostCases)
         #expect((Alert.ofClusters + Alert.ofRequests).filter { !text.contains("alertname='\($0.name)'") }.map(\.name) == [])
+    }
+
+    @Test func hostsWarnAndClustersPage() throws {
+        #expect(try Promtool.complaints("test", "rules", Self.hostCases) == "")
+    }
+
+    /// The same cases, as a collector stores them that gives every series its own `cluster`, and a controller's its `namespace`.
+    @Test(arguments: ["alerts.yaml", "hosts.yaml"]) func aCollectorOverwritesLabels(name: String) throws {
+        let text = TemporaryDirectory.readText(Repository.path("Tests/Project/MonitoringTests/Rules/\(name)"))
+        var document = try #require(Node.read(yaml: Array(text.utf8)).first?.root?.mapping)
+        document["rule_files"] = [.string(Repository.path("manifests/alerts.yaml"))]
+        let tests = try #require(document["tests"]?.sequence).compactMap(\.mapping).filter { $0["promql_expr_test"] != nil }
+        document["tests"] = .sequence(try tests.map { .mapping(try Self.overwritingLabels(in: $0)) })
+        let folder = try TemporaryDirectory()
+        try Repository.write(String(decoding: Node.mapping(document).json(), as: UTF8.self), to: "\(folder.path)/test.json")
+        #expect(try Promtool.complaints("test", "rules", "\(folder.path)/test.json") == "")
+    }
+
+    /// Its questions get the cluster's own labels back, so that the expected samples stay.
+    private static func overwritingLabels(in original: Mapping) throws -> Mapping {
+        func change(_ list: String, _ field: String, _ change: (String) -> String) throws -> Node {
+            let entries = try #require(original[list]?.sequence).compactMap(\.mapping)
+            return .sequence(
+                entries.map { entry in
+                    var entry = entry
+                    entry[field] = entry[field]?.string.map { .string(change($0)) }
+                    return .mapping(entry)
+                })
+        }
+        var test = original
+        test["alert_rule_test"] = nil
+        test["input_series"] = try change("input_series", "series") { series in
+            let moved = series.replacing(",cluster=", with: ",cluster='gke',exported_cluster=")
+            return series.hasPrefix("quorate_")
+                ? moved.replacing("{namespace=", with: "{namespace='ops',exported_namespace=") : moved
+        }
+        test["promql_expr_test"] = try change("promql_expr_test", "expr") { query in
+            let parts = query.split(separator: ") (", maxSplits: 1)
+            let restored = ["namespace", "cluster"].reduce("(\(parts[1])") {
+                "label_replace(\($0), '\($1)', '$1', 'exported_\($1)', '(.+)')"
+            }
+            return "\(parts[0])) (\(restored))"
+        }
+        return test
     }
 
     @Test func queriesAreUnderstood() throws {

@@ -113,8 +113,12 @@ extension StoreAccess {
 
     /// Leaves a cluster's snapshots to the next cluster of its name. A cluster whose data goes with its namespace is lost, not
     /// deleted: it keeps its backup store, so that the next one waits for a decision instead of starting empty.
+    ///
+    /// An external cluster keeps its store too if another host may go on with it: one that stands by, or the next host of a
+    /// control plane.
     package func releaseStore(of cluster: EtcdCluster, _ places: ClusterPaths, _ runtime: any Runtime) async throws {
         guard !cluster.status.isPassive else { return }
+        if cluster.status.backup.writer != nil, cluster.spec.external?.hostFiles.isEmpty == false { return }
         defer { self.noteChange(places.backups) }
         if cluster.mode.runsMembers,
             try await (runtime as? any NamespacedRuntime)?.isLostWithNamespace(places.cluster) == true
@@ -125,7 +129,8 @@ extension StoreAccess {
         let failure = Mutex<BackupError?>(BackupError(.unavailable, "\(places.backups.path): the store has not responded yet"))
         await self.workers.start(waitingAtMost: .seconds(10)) {
             do throws(BackupError) {
-                try await store.release(places.snapshotOwner)
+                let isShared = cluster.status.backup.writer == nil ? false : try await self.hasOtherHosts(places)
+                if !isShared { try await store.release(places.snapshotOwner) }
                 failure.withLock { $0 = nil }
             } catch {
                 failure.withLock { $0 = error }
@@ -136,5 +141,15 @@ extension StoreAccess {
             ". The release of the backup store is retried for \(Self.releaseTimeout.components.seconds) s. If it does not "
             + "succeed, the next cluster of this name needs spec.backup.supersedes: \(places.snapshotOwner.uid)"
         throw error
+    }
+
+    private func hasOtherHosts(_ places: ClusterPaths) async throws(BackupError) -> Bool {
+        do {
+            return try await blocking {
+                try StoreRecord.read(of: places.snapshotOwner.key, in: try self.files(of: places.backups)).hasOtherHosts
+            }
+        } catch {
+            throw error as? BackupError ?? BackupError(.unavailable, "\(error)")
+        }
     }
 }

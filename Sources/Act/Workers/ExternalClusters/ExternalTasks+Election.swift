@@ -68,17 +68,11 @@ extension ExternalTasks {
             seen.exclusion = ElectionObservation.Exclusion(currentCluster: current.description, token: lease.takeoverToken)
             role.election = .elected(seen)
         case .writer(let lease, let continuity):
-            var seen = ElectionObservation.Lease(lease, isPassive: false)
-            let others = state.election.passiveHosts
-            seen.writer.standbyHosts = others.filter { !$0.isStopped(under: lease) }.map(\.name).sorted()
-            seen.writer.stoppedHosts = others.filter { $0.isStopped(under: lease) }.map(\.name).sorted()
-            role.election = .elected(seen)
+            role.election = .elected(ElectionObservation.Lease(lease, isPassive: false))
             role.continuity = continuity
         }
         if var seen = role.election?.lease {
-            seen.missedRestores = state.election.missedRestores.map {
-                .init(advice: $0.advice, isOwn: $0.host == self.host.lowercased(), awaitsHost: $0.awaitsHost)
-            }
+            seen.add(state.election.hosts, on: self.host, isCurrent: role.failure == nil)
             role.election = .elected(seen)
         }
         return role
@@ -120,6 +114,7 @@ extension ExternalTasks {
             supersedes: cluster.spec.backup?.supersedes)
         candidate.cluster = observed.fingerprint
         candidate.unstartedPeerURLs = (observed.membership?.members ?? []).filter(\.clientURLs.isEmpty).flatMap(\.peerURLs)
+        candidate.respondingMembers = observed.probes.filter { $0.status != nil }.map(\.name)
         candidate.now = self.stores.clock.now()
         candidate.storeID = paths.snapshotOwner.hasUsedStore ? status.backup.storeID : nil
         return candidate
@@ -147,9 +142,33 @@ extension ExternalTasks {
             try? await blocking { try state.election.release(in: try self.stores.files(of: state.store)) }
         }
     }
+
+    /// Leaves the cluster's backups to the other hosts for good. Call it after the last upload.
+    package func retire() async {
+        guard let state = self.elections.output else { return }
+        // Otherwise the lease expires, and the others report this host as stopped.
+        await within(.seconds(10), self.stores.clock) {
+            try? await blocking { try state.election.retire(self.host, in: try self.stores.files(of: state.store)) }
+        }
+    }
 }
 
 extension ElectionObservation.Lease {
+    /// - Parameter isCurrent: False if the store has stopped responding since, so that the other hosts may have changed.
+    fileprivate mutating func add(_ hosts: HostsView, on host: String, isCurrent: Bool) {
+        self.missedRestores = hosts.missedRestores.map {
+            .init(advice: $0.advice, isOwn: $0.host == host.lowercased(), awaitsHost: $0.awaitsHost)
+        }
+        self.exclusion?.replacement = hosts.replacedCluster
+        self.exclusion?.mayCurrentClusterServe = hosts.mayCurrentClusterServe
+        guard isCurrent else { return }
+        self.incompleteRestore = hosts.incompleteRestore
+        self.secondCluster = hosts.secondCluster
+        self.writer.standbyHosts = hosts.otherHosts.filter { $0.state == .ready }.map(\.name)
+        self.writer.stoppedHosts = hosts.otherHosts.filter { $0.state != .ready }.map(\.name)
+        for other in hosts.otherHosts { self.hostProblems[other.name] = other.problem }
+    }
+
     fileprivate init(_ lease: WriterLease, isPassive: Bool) {
         self.init(BackupWriter(uid: lease.owner.uid, term: lease.owner.term, host: lease.host, isPassive: isPassive))
         self.holder = lease.holder

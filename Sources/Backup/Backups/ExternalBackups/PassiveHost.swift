@@ -50,8 +50,13 @@ extension StoreRecord {
         self.passiveHosts = Array((self.passiveHosts.filter { $0.name != host } + [entry]).suffix(PassiveHost.maxCount))
     }
 
-    /// Removes the writer's own entry, and those of hosts that stopped long ago.
-    mutating func prunePassiveHosts(under lease: WriterLease, at time: Timestamp) {
+    /// Removes the writer's own entry, those of hosts that stopped long ago or have left the cluster, and outdated reports.
+    /// - Parameter members: The voters of the stored lease. kubeadm names a member after its host.
+    mutating func prunePassiveHosts(under lease: WriterLease, after members: String, at time: Timestamp) {
+        func names(_ members: String) -> [String] { members.split(separator: ",").map { String($0.prefix { $0 != "=" }) } }
+        let left = Set(names(members)).subtracting(names(lease.members))
+        self.passiveHosts.removeAll { left.contains($0.name.lowercased()) }
+        self.reports.removeAll { !$0.isFresh(under: lease) || $0.holder == lease.holder }
         self.passiveHosts.removeAll {
             $0.name == lease.host || $0.isStopped(under: lease) && time - $0.time > PassiveHost.retention
         }

@@ -28,6 +28,11 @@ package struct RecordedRestore: Sendable, Hashable {
     /// The other values with which every host builds the same data, by name. Empty if a controller recorded the restore.
     package var parameters: [String: String] = [:]
 
+    /// The ``target`` of `restore-host --undo`.
+    package static let undoTarget = "undo"
+
+    var isUndo: Bool { self.target == Self.undoTarget }
+
     package init(clusterID: String, replacedClusterID: String?, host: String, time: Timestamp? = nil) {
         self.clusterID = clusterID
         self.replacedClusterID = replacedClusterID

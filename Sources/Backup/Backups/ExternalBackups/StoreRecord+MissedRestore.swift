@@ -24,7 +24,7 @@ extension StoreRecord {
 }
 
 extension RecordedRestore {
-    fileprivate var memberURLs: [(name: String, peerURL: String)] {
+    var memberURLs: [(name: String, peerURL: String)] {
         self.members.split(separator: ",").map { (String($0.prefix { $0 != "=" }), String($0.drop { $0 != "=" }.dropFirst())) }
     }
 }

@@ -29,6 +29,8 @@ package struct StoreRecord: Sendable, Hashable {
     package internal(set) var restores: [RecordedRestore] = []
     /// The hosts that stand by, or did so recently.
     package internal(set) var passiveHosts: [PassiveHost] = []
+    /// Of the hosts that cannot stand by.
+    var reports: [HostReport] = []
 
     package init(current: ClusterFingerprint? = nil, lease: WriterLease? = nil, restores: [RecordedRestore] = []) {
         self.current = current
@@ -130,6 +132,8 @@ extension StoreRecord {
             restores: node?["restores"]?.sequence?.compactMap { RecordedRestore($0) } ?? [])
         self.storeID = owners.storeID
         self.passiveHosts = node?["standbys"]?.sequence?.prefix(PassiveHost.maxCount).compactMap { PassiveHost($0) } ?? []
+        let reports = owners.externalClusters[Self.reportsKey(of: name)]?.sequence ?? []
+        self.reports = reports.prefix(PassiveHost.maxCount).compactMap { HostReport($0) }
         if self.lease == nil, let lease = try Self.earlierLease(of: name, in: owners, files) {
             self.lease = lease
             self.current = lease.clusterID.map { ClusterFingerprint(clusterID: $0) }
@@ -156,8 +160,14 @@ extension StoreRecord {
         fields["lease"] = self.lease?.node
         if !self.passiveHosts.isEmpty { fields["standbys"] = .sequence(self.passiveHosts.map(\.node)) }
         fields["restores"] = .sequence(self.restores.map(\.node))
-        owners.externalClusters[FileName(cluster).leaf] = .mapping(fields)
+        let name = FileName(cluster).leaf
+        owners.externalClusters[name] = .mapping(fields)
+        owners.externalClusters[Self.reportsKey(of: name)] =
+            self.reports.isEmpty ? nil : Node.sequence(self.reports.map(\.node))
     }
+
+    /// The reports stand beside the cluster's entry, because a writer of version 0.1.0 drops what it does not know in there.
+    private static func reportsKey(of name: String) -> String { "\(name)/reports" }
 }
 
 // MARK: Whether the writer is alive

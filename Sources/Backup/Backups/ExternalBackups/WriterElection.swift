@@ -44,6 +44,8 @@ package struct WriterElection: Sendable {
         package var storeID: String?
         /// Of that cluster's members that have never started.
         package var unstartedPeerURLs: [String] = []
+        /// The names of those that respond.
+        package var respondingMembers: [String] = []
         /// Only dates a ``PassiveHost``. No decision about the lease depends on it.
         package var now = Timestamp(seconds: 0)
 
@@ -100,6 +102,7 @@ package struct WriterElection: Sendable {
     }
 
     private var watch: Watch?
+    private var sighting: WriterSighting?
     /// The uptime at which another controller's lease was last seen to change. It outlasts an error, unlike the watch.
     private var renewedAt: Duration?
     /// The position that this controller saw last, and the uptime at which it last found the cluster unreachable or behind that.
@@ -124,10 +127,8 @@ package struct WriterElection: Sendable {
     /// Whether that step made this controller the writer, or a passive host that has seen the store's current cluster. The
     /// controller of a restored copy is passive too, while it waits to replace that cluster or cannot reach its own.
     package private(set) var servesCurrentCluster = false
-    /// The other hosts, if that step made this controller the writer.
-    package private(set) var passiveHosts: [PassiveHost] = []
-    /// The hosts that have not joined the restore of the current cluster, as far as this one can tell.
-    package private(set) var missedRestores: [MissedRestore] = []
+    /// What that step has shown of the other hosts.
+    package private(set) var hosts = HostsView()
 
     package init() {}
 
@@ -153,6 +154,7 @@ package struct WriterElection: Sendable {
         let (before, limitation) = (self, files.limitation)
         var next = self
         self.watch = nil
+        self.sighting = nil
         do throws(BackupError) {
             try StoreOwners.update(in: files) { (owners) throws(BackupError) in
                 next = before
@@ -213,6 +215,27 @@ package struct WriterElection: Sendable {
         }
     }
 
+    /// Takes this host out of the record for good, so that no other host reports it as stopped. If it has the lease, a passive
+    /// host takes over at once. Call it after the last upload. Blocks.
+    package func retire(_ host: String, in files: any BackupFiles) throws(BackupError) {
+        let (cluster, holder): (String, String?)
+        switch self.outcome {
+        case .writer(let held, _)?: (cluster, holder) = (held.owner.cluster, held.holder)
+        case .passive(let lease, _)?, .excluded(let lease, _)?: (cluster, holder) = (lease.owner.cluster, nil)
+        case .noLease?, nil: return
+        }
+        try self.release(in: files)
+        try StoreOwners.update(in: files) { (owners) throws(BackupError) in
+            let stored = try StoreRecord(of: cluster, in: owners, files)
+            var record = stored
+            record.passiveHosts.removeAll { $0.name == host }
+            record.reports.removeAll { $0.host == host }
+            if let holder, record.lease?.holder == holder { record.lease?.host = "" }
+            record.store(of: cluster, in: &owners)
+            return record != stored
+        }
+    }
+
     /// Sets the outcome that holds once `owners` are stored. Only reads from `files`.
     /// - Returns: Whether they must be stored.
     private mutating func decide(
@@ -222,23 +245,34 @@ package struct WriterElection: Sendable {
         let stored = try StoreRecord(of: own.owner.cluster, in: owners, files)
         self.outcome = .noLease
         self.servesCurrentCluster = false
-        self.passiveHosts = []
-        self.missedRestores = []
+        self.hosts = HostsView()
+        let sighting = self.sighting.take()
         guard case (var record, let term)? = self.repaired(stored, candidate, owners, files), var lease = record.lease,
             lease.owner.cluster == own.owner.cluster
         else { return false }
         let isHolder = lease.holder == own.holder && term <= lease.owner.term
         let admission = self.admission(of: candidate, to: record, lease, isHolder: isHolder)
-        if lease.owner.uid == own.owner.uid { self.missedRestores = self.missedRestores(in: record, candidate) }
-        defer { if record.current != nil { self.remembered = record } }
+        if lease.owner.uid == own.owner.uid { self.hosts.missedRestores = self.missedRestores(in: record, candidate) }
+        defer {
+            if record.current != nil { self.remembered = record }
+            self.survey(record, candidate)
+        }
         if admission == .refused {
             // If the current cluster returns to these endpoints, it may have been restored.
             self.inherited = nil
             self.continuity = .unknown
-            if lease.owner.uid == own.owner.uid, let current = record.current {
-                self.outcome = .excluded(lease, current: current)
+            guard lease.owner.uid == own.owner.uid, let current = record.current else { return false }
+            self.outcome = .excluded(lease, current: current)
+            let report = self.reportExclusion(in: record, lease, candidate, after: sighting, at: uptime)
+            guard stored.lease == lease, lease.holder != own.holder else { return false }
+            // The renewals show whether the current cluster serves, and they age the report.
+            if lease.requestedRenewals < Self.renewalsPerRequest / 2 {
+                record.lease?.requestedRenewals = Self.renewalsPerRequest
             }
-            return false
+            let isReported = files.limitation == nil && record.update(report, of: own.holder, under: lease)
+            guard isReported || record.lease != lease else { return false }
+            record.store(of: own.owner.cluster, in: &owners)
+            return true
         }
         if admission == .member { self.followedClusterID = record.current?.clusterID }
         if isHolder, admission != .forced {
@@ -258,8 +292,10 @@ package struct WriterElection: Sendable {
             // The writer replaces a lease that is missing.
             let isIntact = stored.lease == lease
             let isRequestDue = lease.requestedRenewals < Self.renewalsPerRequest / 2
-            let isReportDue = files.limitation == nil && self.isReportDue(under: lease, for: candidate)
-            let isDue = isIntact && (isRequestDue || isReportDue)
+            let isReportDue = files.limitation == nil && self.isReportDue(in: record, under: lease, for: candidate)
+            let problem = self.problem(of: candidate, admission, under: lease)
+            let hasNews = files.limitation == nil && record.update(problem, of: own.holder, under: lease)
+            let isDue = isIntact && (isRequestDue || isReportDue || hasNews)
             guard isDue || !self.hasCheckedWriteAccess && !owners.isDamaged else { return false }
             if isDue {
                 if isRequestDue { record.lease?.requestedRenewals = Self.renewalsPerRequest }
@@ -290,7 +326,7 @@ package struct WriterElection: Sendable {
             // That restore assumed that this cluster was lost.
             if record.pendingRestore?.replacesRunningCluster == false { record.endPendingRestore(as: .abandoned) }
         }
-        record.prunePassiveHosts(under: lease, at: candidate.now)
+        record.prunePassiveHosts(under: lease, after: stored.lease?.members ?? "", at: candidate.now)
         record.lease = lease
         record.lease?.position = stored.lease?.position
         let isIdle = lease.requestedRenewals == 0 && self.wroteAt.map { uptime - $0 < Self.idleInterval } == true
@@ -305,9 +341,49 @@ package struct WriterElection: Sendable {
         }
         self.outcome = .writer(lease, self.continuity)
         self.servesCurrentCluster = true
-        self.passiveHosts = record.passiveHosts
         self.lastReport = nil
         return isDue
+    }
+
+    /// Completes ``hosts`` from the record as this step leaves it.
+    private mutating func survey(_ record: StoreRecord, _ candidate: Candidate) {
+        guard self.outcome != .noLease, let lease = record.lease else { return }
+        let seen = candidate.cluster?.clusterID
+        let serving = candidate.lease.access == .quorum ? seen : nil
+        self.hosts.incompleteRestore = record.incompleteRestore(
+            serving: serving, responding: seen == record.current?.clusterID ? candidate.respondingMembers : [])
+        if case .excluded? = self.outcome { return }
+        self.hosts.otherHosts = record.otherHosts
+        guard serving != nil, serving == record.current?.clusterID else { return }
+        self.hosts.secondCluster = record.secondCluster(in: record.reports.filter { $0.isFresh(under: lease) })
+    }
+
+    /// Finds out whether this host's cluster serves beside the store's.
+    /// - Returns: What to tell the other hosts.
+    private mutating func reportExclusion(
+        in record: StoreRecord, _ lease: WriterLease, _ candidate: Candidate, after last: WriterSighting?, at uptime: Duration
+    ) -> HostReport {
+        let sighting = WriterSighting(lease, after: last, at: uptime)
+        let serves = sighting.serves(under: lease, at: uptime)
+        self.sighting = sighting
+        self.hosts.mayCurrentClusterServe = serves != false
+        let own = candidate.lease
+        guard own.access == .quorum, let cluster = candidate.cluster,
+            [.replaced, .copy].contains(record.standing(of: cluster.ignoringAuthorities))
+        else { return HostReport(.otherCluster, of: own) }
+        var report = HostReport(.secondCluster, of: own)
+        report.clusterID = cluster.clusterID
+        report.members = own.members
+        self.hosts.replacedCluster = record.replacedCluster(in: report)
+        if serves == true { self.hosts.secondCluster = record.secondCluster(in: [report]) }
+        return report
+    }
+
+    /// Why a passive host could not take the writer's place; nil if it could, or if its cluster is to replace the writer's.
+    private func problem(of candidate: Candidate, _ admission: Admission, under lease: WriterLease) -> HostReport? {
+        let own = candidate.lease
+        guard admission == .member, own.access < max(lease.access, .withoutQuorum) else { return nil }
+        return HostReport(own.access == .unreachable ? .unreachable : .withoutQuorum, of: own)
     }
 
     private func missedRestores(in record: StoreRecord, _ candidate: Candidate) -> [MissedRestore] {
@@ -321,10 +397,12 @@ package struct WriterElection: Sendable {
 
     /// A host reports itself only while it could take the writer's place. Without conditional writes it never does, because each
     /// write can undo another host's.
-    private func isReportDue(under lease: WriterLease, for candidate: Candidate) -> Bool {
+    private func isReportDue(in record: StoreRecord, under lease: WriterLease, for candidate: Candidate) -> Bool {
         guard self.servesCurrentCluster, lease.supportsFailover, candidate.cluster != nil,
             candidate.lease.access >= max(lease.access, .withoutQuorum)
         else { return false }
+        let host = candidate.lease.host
+        if ![lease.host, ""].contains(host), !record.passiveHosts.contains(where: { $0.name == host }) { return true }
         return self.lastReport?.renewals.map { lease.renewals &- $0 >= PassiveHost.reportInterval } ?? true
     }
 

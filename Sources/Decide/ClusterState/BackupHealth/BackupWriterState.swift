@@ -35,8 +35,8 @@ package struct BackupWriterState {
 
     var findings: [BackupFinding] {
         let single = [
-            self.firstStore, self.missedRestore, self.rollback, self.verification, self.observed.heartbeatFinding,
-            self.election, self.olderSnapshotDamage, self.retentionDiffers,
+            self.firstStore, self.secondCluster, self.incompleteRestore, self.missedRestore, self.rollback, self.verification,
+            self.observed.heartbeatFinding, self.stoppedHosts, self.election, self.olderSnapshotDamage, self.retentionDiffers,
             self.policyDiffers, self.replayMismatch, self.replicaFailure, self.unreadableIdentity, self.plaintext,
         ]
         return single.compactMap(\.self) + self.copies + self.retention
@@ -148,6 +148,19 @@ package struct BackupWriterState {
         self.rollbackNotice.map { BackupFinding(.rolledBack, $0) }
     }
 
+    private var secondCluster: BackupFinding? {
+        self.observed.external?.election?.lease?.secondCluster.map { BackupFinding(.secondClusterServes, $0) }
+    }
+
+    private var incompleteRestore: BackupFinding? {
+        self.observed.external?.election?.lease?.incompleteRestore.map { BackupFinding(.restoreIncomplete, $0) }
+    }
+
+    private var stoppedHosts: BackupFinding? {
+        guard let lease = self.observed.external?.election?.lease, !lease.writer.stoppedHosts.isEmpty else { return nil }
+        return BackupFinding(.passiveHostStopped, lease.writer.stoppedHosts.map(lease.problem).joined(separator: " "))
+    }
+
     /// A host that has not joined a rollback. Its own controller cannot take over, unless it reaches the other members.
     private var missedRestore: BackupFinding? {
         guard let lease = self.observed.external?.election?.lease, lease.exclusion == nil, !lease.missedRestores.isEmpty else {
@@ -169,19 +182,15 @@ package struct BackupWriterState {
                 "This controller is a standby, and does not check copies, verification, identities or retention. "
                     + "\(self.status.backup.writerName) does: \(check) there.")
         }
-        guard let failure = self.observed.external?.electionFailure else {
-            guard !writer.stoppedHosts.isEmpty else { return nil }
-            return BackupFinding(
-                .passiveHostStopped, writer.stoppedHosts.map(BackupWriter.stoppedMessage).joined(separator: " "))
-        }
+        guard let failure = self.observed.external?.electionFailure else { return nil }
         return BackupFinding(
             .leaseRenewalFailed, "This controller cannot renew its lease, so a standby may take over: \(failure)")
     }
 
     /// Why a standby could not take over. The writer reports on the backups.
     private var standbyFailure: BackupFinding? {
-        if let message = self.observed.external?.election?.lease?.exclusionMessage {
-            return BackupFinding(.storeNotOwned, message)
+        if let lease = self.observed.external?.election?.lease, let message = lease.exclusionMessage {
+            return lease.secondCluster == nil ? BackupFinding(.storeNotOwned, message) : nil
         }
         let external = self.observed.external
         if let finding = self.storeProblem { return finding }

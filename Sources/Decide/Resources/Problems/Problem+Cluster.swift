@@ -12,8 +12,10 @@ extension Problem.Alerting {
         "EtcdDataLost", minutes: 1, summary: "A member's data directory is gone.",
         advice: "Do not stop any member. Take a snapshot of what they still serve.")
     fileprivate static let unobserved = Self(
-        "EtcdUnobserved", minutes: 10, summary: "The controller cannot observe the members, and changes nothing.",
-        advice: "Restore the controller's access to the members' hosts and addresses.")
+        "EtcdUnobserved", minutes: 3,
+        summary: "The controller cannot see the cluster, so it is unknown whether clients are served.",
+        advice: "Try a client. If it is served, restore the controller's access to the members. If not, bring their hosts back."
+    )
     fileprivate static let memberDown = Self(
         "EtcdMemberDown", minutes: 10,
         summary: "Fewer members are ready than the spec requires, so the next failure may stop the cluster.",
@@ -80,7 +82,7 @@ extension Problem {
             }),
         Problem(
             Display(.quorate, .false, "No quorum", when: { cluster, _ in !cluster.isRestoring }), reasons: [.quorumLost],
-            .critical, meaning: "A majority of the members is unreachable, so nothing can be written.",
+            .critical, meaning: "A majority of the members is down or has no leader, so nothing can be written.",
             alert: Alerting(
                 "EtcdQuorumLost", minutes: 1, advice: "Bring the missing members' hosts back, or restore the cluster."),
             remedy: { cluster in
@@ -126,12 +128,12 @@ extension Problem {
             meaning: "An observation of the members hangs, so the status may be out of date.", alert: .unobserved,
             remedy: Self.advise("Check the controller's log, and the disk or hosts that have the members' data.")),
         Problem(
-            Display(.available, .unknown, "Cannot be observed", when: { cluster, _ in !cluster.isNew }), .warning,
-            meaning: "The members or their hosts are unreachable, or refuse the controller. They may still serve clients.",
+            Display(.available, .unknown, "Cannot be observed", when: { cluster, _ in !cluster.isNew }), .critical,
+            meaning: "The members or their hosts are unreachable, or refuse the controller. They may be down, or still serve.",
             alert: .unobserved,
             remedy: { cluster in
                 cluster.externalRemedy(for: .available)
-                    ?? Remedy("Restore the controller's access to the members. Until then it changes nothing.")
+                    ?? Remedy("Check that the members' hosts are up, and that the controller can reach the members.")
             }),
     ]
 }

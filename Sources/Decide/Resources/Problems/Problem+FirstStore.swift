@@ -360,17 +360,36 @@ extension Problem {
             retention.
             """)
     package static let passiveHostStopped = Problem(
-        finding: "StandbyStopped", .info,
-        meaning: "A passive host [can no longer take over](control-plane.md#failover). Run `sudo quorate check NAME` there.")
+        finding: "StandbyStopped", .warning,
+        meaning: """
+            A passive host [cannot take over](control-plane.md#failover). The message says which, and why. Run \
+            `sudo quorate check NAME` there, or [retire it](../guides/control-plane.md#retire-a-host).
+            """,
+        remedy: { Remedy("If that host is up, run there", command: "sudo quorate check \($0.metadata.name)") })
     package static let restoreNotJoined = Problem(
         finding: "RestoreNotJoined", .critical, in: .failing,
         meaning: """
             A control-plane host has missed a [rollback](../emergency/kubeadm.md#roll-back-to-a-point-in-time). Run the \
             printed command on it. It is Critical on that host, and a Warning on the others.
-            """,
-        remedy: Self.fixAndSnapshot)
+            """)
     package static let restoreNotJoinedElsewhere = Self.restoreNotJoined.variant(.warning)
-    /// ``all`` lists it with the problems of the service.
+
+    // `all` lists these with the problems of the service.
+
+    package static let secondClusterServes = Problem(
+        finding: "TwoClustersServe", .critical, in: Display(.secondCluster, .true, "Two clusters serve"),
+        coversOtherReasons: true,
+        meaning: """
+            Hosts that a restore left out have a quorum again, and accept writes that no backup has. [Stop the hosts that the \
+            message names](../emergency/kubeadm.md#stop-a-second-cluster).
+            """)
+    package static let restoreIncomplete = Problem(
+        finding: "HostsNotRestored", .critical, in: Display(.restoreIncomplete, .true, "Restore incomplete"),
+        coversOtherReasons: true,
+        meaning: """
+            `restore-host` has begun a restore, and the restored cluster does not serve yet. Writes that the old cluster \
+            accepts meanwhile are discarded. [Continue or cancel it](../emergency/kubeadm.md#finish-an-incomplete-restore).
+            """)
     package static let rolledBack = Problem(
         finding: "NotAccepted", .critical, in: Display(.rollbackDetected, .true, "Rolled back"), coversOtherReasons: true,
         meaning: """

@@ -113,7 +113,8 @@ extension Problem {
     /// The catalogue, in the order in which troubles are listed: what stops the service first, and a cause before its effects.
     /// What is not here is no trouble, so a condition that a later version adds alarms nobody.
     package static let all: [Problem] = [
-        Self.ofService, [Self.rolledBack], Self.ofMembers, Self.ofStore, Self.ofSnapshots, Self.ofArchive, Self.ofEncryption,
+        [Self.secondClusterServes, Self.restoreIncomplete], Self.ofService, [Self.rolledBack], Self.ofMembers, Self.ofStore,
+        Self.ofSnapshots, Self.ofArchive, Self.ofEncryption,
         Self.ofExternalClusters, Self.ofVerification, Self.ofCopies, Self.ofSafeguards, Self.ofSchedules, Self.ofSpecs,
         Self.ofMeasurements, Self.ofRetention, Self.ofSites,
     ].flatMap(\.self)

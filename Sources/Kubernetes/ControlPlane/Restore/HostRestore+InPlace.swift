@@ -348,7 +348,11 @@ extension HostRestore {
         self.io.print(self.backupsNotice(id, recordFailure: recordFailure))
         guard !plan.followers.isEmpty else { return try self.waitUntilServing(host) }
         let (quorum, others) = (plan.members.names.count / 2 + 1, plan.followers.joined(separator: ", "))
-        self.io.print(["", "It serves once \(quorum) members are restored. Run this on \(others)\(self.filesNotice):"])
+        self.io.print([""])
+        if plan.situation.live.hasQuorum, plan.followers.count >= quorum {
+            self.io.print(["Go on at once: \(others) may still accept writes, which this restore discards."])
+        }
+        self.io.print(["It serves once \(quorum) members are restored. Run this on \(others)\(self.filesNotice):"])
         if recordFailure == nil {
             self.io.print(["  \(self.command(["--cluster-id", id]))", "If a host does not find this restore in the store:"])
         } else {

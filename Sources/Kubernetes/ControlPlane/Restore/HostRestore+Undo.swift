@@ -74,10 +74,11 @@ extension HostRestore {
             guard let record = store.readIfInUse() else { throw BackupError(.refused, "\(store.path) is unavailable") }
             if let current = record.current, left.contains(current.clusterID) {
                 var undo = RecordedRestore(clusterID: id, replacedClusterID: current.clusterID, host: io.hostName, time: io.now)
-                undo.target = "undo"
+                undo.target = RecordedRestore.undoTarget
                 undo.replacesRunningCluster = true
                 try StoreRecord.record(undo, of: store.cluster, after: record, in: try store.open())
-            } else if let pending = record.pendingRestore, left.contains(pending.clusterID) {
+            } else if let pending = record.pendingRestore, left.contains(pending.clusterID) || pending.replacedClusterID == id {
+                // The host that began it may be lost, or may never have replaced its data.
                 try StoreRecord.abandon(pending, of: store.cluster, in: try store.open())
             }
         } catch {

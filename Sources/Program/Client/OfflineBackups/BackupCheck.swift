@@ -98,6 +98,10 @@ package struct BackupCheck {
             self.add(name, "nothing can be restored\(place)", isGood: false)
         }
         self.add(findings, of: cluster)
+        if let writer = status.backup.writer, !writer.host.isEmpty, !status.isWriterUnconfirmed, !status.isExcluded {
+            let standbys = writer.standbyHosts.isEmpty ? "none" : writer.standbyHosts.joined(separator: ", ")
+            self.add(name, "the writer is \(writer.host); ready to take over: \(standbys)", severity: .info)
+        }
         if let replica = status.backup.replica, replica.phase == .following, replica.lastMatch != nil {
             self.add("\(name), replica", replica.summary(at: self.now), isGood: true)
         }

@@ -221,9 +221,14 @@ package struct DescribeView {
         let status = self.cluster.status.backup
         var fields: [(String, String)] = []
         if let writer = status.writer {
-            let standby = "; this controller stands by, and sees changes to the backups up to a minute late"
-            fields.append(("Writer", writer.host + (writer.isPassive ? standby : "")))
-            let others = writer.standbyHosts + writer.stoppedHosts.map { "\($0) (stopped reporting)" }
+            let role =
+                self.cluster.status.isWriterUnconfirmed
+                ? ", when this controller could last use the store"
+                : self.cluster.status.isExcluded
+                    ? ", for another cluster than this host's"
+                    : writer.isPassive ? "; this controller stands by, and sees changes to the backups up to a minute late" : ""
+            fields.append(("Writer", (writer.host.isEmpty ? "none" : writer.host) + role))
+            let others = writer.standbyHosts + writer.stoppedHosts.map { "\($0) (not ready)" }
             if !others.isEmpty { fields.append(("Standbys", others.joined(separator: ", "))) }
         }
         let next = spec.suspend ? " (suspended)" : status.nextScheduledTime.map { ", next at \($0)" } ?? ""

@@ -15,6 +15,8 @@ struct Delete: ControllerCommand {
 
             Deleting a cluster during an adoption aborts it: the new members leave the adopted cluster before they stop.
 
+            Deleting an external cluster retires only this host from its backups. Any other host continues them.
+
             A deleted object is not re-created from a file that `quorate run` watches until that file changes.
 
             The command waits until the members have stopped and the object is deleted. Ctrl-C and --timeout do not cancel the \
@@ -169,6 +171,10 @@ struct Delete: ControllerCommand {
             return "\(object.reference) will be deleted."
         }
         guard cluster.mode.runsMembers else {
+            if let writer = cluster.status.backup.writer, writer.isPassive || !writer.standbyHosts.isEmpty {
+                return
+                    "This will retire this host from the backups of \"\(cluster.metadata.name)\". The other hosts continue them."
+            }
             return "This will stop the backups of \"\(cluster.metadata.name)\". The cluster and its existing backups stay."
         }
         let fate =

@@ -55,6 +55,13 @@ struct Protect: AsyncParsableCommand {
             "Take the store over from the cluster that this is a copy of. The refusal prints the token.", valueName: "token"))
     var supersedes: String?
 
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "Serve metrics for Prometheus at this address, such as 0.0.0.0:7303, without TLS. Later runs keep it.",
+            valueName: "address"))
+    var metricsListen: String?
+
     @Flag(name: .approveOrYes, help: "Carry it out.")
     var approve = false
 
@@ -67,6 +74,12 @@ struct Protect: AsyncParsableCommand {
         }
         guard self.recipient.allSatisfy({ AgeRecipient($0) != nil }) else {
             throw ValidationError("--recipient must be a public key, age1…, as age-keygen -y prints it.")
+        }
+        if let text = self.metricsListen {
+            // It is written into a unit file.
+            guard HostAndPort(text) != nil, text.allSatisfy({ $0.isLetter || $0.isNumber || ".:-[]".contains($0) }) else {
+                throw ValidationError("--metrics-listen takes an address of this host, and a port: 0.0.0.0:7303 or [::]:7303")
+            }
         }
         guard self.keyring.spec == nil else {
             throw ValidationError("protect writes the spec. To use your own, put it in \(ProtectionService.directory) first.")

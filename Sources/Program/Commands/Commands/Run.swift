@@ -2,6 +2,7 @@ internal import APIServer
 internal import Agents
 internal import ArgumentParser
 internal import Client
+internal import ControlPlane
 internal import Controller
 internal import HTTPServer
 internal import Network
@@ -64,7 +65,8 @@ struct Run: AsyncParsableCommand {
             "An extra address that serves only /metrics, /healthz, /livez and /readyz, such as 0.0.0.0:7303.",
             discussion: """
                 It has no TLS, and is meant for Prometheus on other hosts. Anyone who can reach it sees the metrics and the \
-                names of clusters and members, but can change nothing. With port 0, a free port is chosen and logged.
+                names of clusters and members, but can change nothing. With port 0, a free port is chosen and logged. \
+                The default is $QUORATE_METRICS_LISTEN.
                 """, valueName: "address"))
     var metricsListen: String?
 
@@ -198,7 +200,8 @@ struct Run: AsyncParsableCommand {
     }
 
     private func metricsAddress() throws -> HostAndPort? {
-        guard let text = self.metricsListen else { return nil }
+        guard let text = self.metricsListen ?? ProcessEnvironment.variable(ProtectionService.metricsVariable), !text.isEmpty
+        else { return nil }
         guard let place = HostAndPort(text, leastPort: 0) else {
             throw ValidationError(
                 "--metrics-listen takes an address of this host, and a port: 0.0.0.0:7303, 127.0.0.1:7303 or [::]:7303")

@@ -27,6 +27,7 @@ struct LiveProtection: Sendable {
         var request = ProtectionRequest(cluster: try Self.cluster(command, access.spec, existing: spec?.cluster))
         request.recipients = command.recipient
         request.supersedes = command.supersedes
+        request.metricsAddress = command.metricsListen.flatMap { HostAndPort($0) }
         request.arguments = Array(CommandLine.arguments.dropFirst())
         request.usesInstanceProfile = ProcessEnvironment.variable("AWS_EC2_METADATA_DISABLED") == "false"
         request.authority = try command.keyring.s3Cacert.map(InputFile.read)

@@ -13,7 +13,7 @@ import Testing
 @Suite("What the metrics tell of a cluster")
 struct ClusterMetricsTests {
     private let registry = MetricsRegistry()
-    private let metrics = ClusterMetricsSource(clock: TestClock(now: Timestamp(seconds: 1000)))
+    private let metrics = ClusterMetricsSource(clock: TestClock(now: Timestamp(seconds: 1000)), host: "cp-2")
 
     init() {
         _ = ControllerMetrics(self.registry)
@@ -120,6 +120,10 @@ struct ClusterMetricsTests {
         standby.status.standby = StandbyStatus()
         standby.status.standby?.lagSeconds = 3
         self.metrics.show(standby, [:])
+        var external = self.cluster("cp")
+        external.status.backup.writer = BackupWriter(uid: "u", term: 4, host: "cp-1", isPassive: true)
+        external.status.backup.writer?.stoppedHosts = ["cp-3"]
+        self.metrics.show(external)
         #expect(!self.lines.contains { $0.hasPrefix("quorate_backup_copy_") && $0.contains("orders-west") })
         #expect(self.declared == Set(Metric.all.map(\.name)))
         // The controller's own turns and its drills fill these.
@@ -137,6 +141,9 @@ struct ClusterMetricsTests {
             "quorate_backup_archive_lag_seconds\(labels) 7", "quorate_backup_archive_max_lag_seconds\(labels) 5",
             "quorate_backup_failures_total\(labels) 2", "quorate_cluster_certificate_expiry_timestamp_seconds\(labels) 900",
             #"quorate_member_database_size_bytes{cluster="orders",namespace="default",member="orders-1"} 4096"#,
+            #"quorate_backup_host_term{cluster="cp",namespace="default",uid="u",backup_host="cp-2",role="standby"} 4"#,
+            #"quorate_backup_host_ready{cluster="cp",namespace="default",backup_host="cp-1"} 1"#,
+            #"quorate_backup_host_ready{cluster="cp",namespace="default",backup_host="cp-3"} 0"#,
         ] { #expect(self.lines.contains(line), "\(line)") }
     }
 

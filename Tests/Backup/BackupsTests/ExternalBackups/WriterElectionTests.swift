@@ -6,7 +6,7 @@ internal import TestSupport
 internal import Testing
 
 /// A controller as far as the election concerns it: it steps, and then acts in the role and the term of the outcome.
-private struct Controller: Sendable {
+struct Controller: Sendable {
     var election = WriterElection()
     var candidate: WriterElection.Candidate
     /// Uptimes of different hosts have nothing in common.
@@ -89,8 +89,8 @@ struct WriterElectionTests {
 
     /// The hosts that a writer reports, with a mark after each that has stopped.
     private func standbys(of index: Int) -> [String] {
-        guard case .writer(let lease, _)? = self.all[index].election.outcome else { return ["no writer"] }
-        return self.all[index].election.passiveHosts.map { $0.name + ($0.isStopped(under: lease) ? " stopped" : "") }.sorted()
+        guard case .writer? = self.all[index].election.outcome else { return ["no writer"] }
+        return self.all[index].election.hosts.otherHosts.map { $0.name + ($0.state == .ready ? "" : " stopped") }
     }
 
     @Test("The writer reports its standbys, and one that is lost, shuts down or cannot read the cluster")
@@ -104,6 +104,8 @@ struct WriterElectionTests {
         #expect(self.standbys(of: 0) == ["host-b stopped", "host-c"])
         self.all[2].candidate.lease.access = .withoutQuorum
         self.run([0, 2], seconds: 300)
+        #expect(self.standbys(of: 0) == ["host-b stopped", "host-c stopped"])
+        self.run([0], seconds: 300)
         #expect(self.standbys(of: 0) == ["host-b stopped", "host-c stopped"])
         self.now += .seconds(7 * 86_400)
         self.run([0], seconds: 5)
@@ -141,17 +143,17 @@ struct WriterElectionTests {
         try StoreRecord.record(restore, of: "cp", after: try self.record, in: self.files)
         self.all[0].candidate.cluster?.clusterID = "c2"
         self.run([0, 2], seconds: 20)
-        #expect(self.all[2].election.missedRestores == [], "its cluster has a quorum")
+        #expect(self.all[2].election.hosts.missedRestores == [], "its cluster has a quorum")
         // After a reboot, its etcd serves no client.
         self.all[2].election = WriterElection()
         self.all[2].candidate.cluster = nil
         self.all[2].candidate.lease.access = .unreachable
         self.all[0].candidate.unstartedPeerURLs = ["https://c:2380"]
         self.run([0, 2], seconds: 5)
-        let missed = try #require(self.all[2].election.missedRestores.first)
+        let missed = try #require(self.all[2].election.hosts.missedRestores.first)
         #expect(missed.awaitsHost == members.contains("c") && missed.advice.contains("kubeadm join") != missed.awaitsHost)
         #expect(missed.advice.contains("restore-host --cluster-id c2 --approve") == (members.count > 1))
-        #expect(self.all[0].election.missedRestores == (missed.awaitsHost ? [missed] : []))
+        #expect(self.all[0].election.hosts.missedRestores == (missed.awaitsHost ? [missed] : []))
     }
 
     @Test("A standby that may not write fails while the writer is still at work")

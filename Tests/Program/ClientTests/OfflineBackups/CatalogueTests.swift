@@ -82,6 +82,10 @@ extension EtcdCluster {
         var cluster = self
         let reason = problem.reasons.first ?? "AnyReason"
         if problem.isFinding { cluster.status.backup.findings = [BackupFinding(problem, Self.evidence)] }
+        if problem.reason == Problem.passiveHostStopped.reason {
+            cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: "cp-1", isPassive: false)
+            cluster.status.backup.writer?.stoppedHosts = ["cp-2"]
+        }
         guard let display = problem.display else { return cluster }
         if display.condition == .backupCopiesReady {
             var copy = BackupCopyStatus(name: "offsite", store: "/offsite")

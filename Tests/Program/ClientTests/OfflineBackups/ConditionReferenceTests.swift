@@ -43,14 +43,15 @@ import Testing
             let url = try #require(node["annotations"]?["runbook_url"]?.string)
             self.name = try #require(node["alert"]?.string)
             self.expression = try #require(node["expr"]?.string)
-            self.summary = summary.replacing("{{ $labels.namespace }}/{{ $labels.cluster }}: ", with: "")
+            self.summary = summary.firstRange(of: "}}: ").map { String(summary[$0.upperBound...]) } ?? summary
             self.firing = "\(severity) \(delay)\(source)"
             self.runbook = url.replacing("docs/", with: "../")
         }
 
         /// Whether the condition raises the alert. Those that an expression names later only suppress it.
         func isRaised(by kind: ConditionKind) -> Bool {
-            self.expression.hasPrefix("max by (namespace, cluster) (quorate_cluster_condition{type='\(kind)'")
+            guard let first = self.expression.firstRange(of: "quorate_") else { return false }
+            return self.expression[first.lowerBound...].hasPrefix("quorate_cluster_condition{type='\(kind)'")
         }
     }
 

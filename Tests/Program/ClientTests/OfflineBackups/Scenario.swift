@@ -293,10 +293,12 @@ struct Scenario {
                 $0.cluster.status.backup.writer = writer
                 $0.observed.external?.electionFailure = "access denied"
             },
-            Scenario("StandbyStopped", nil, base) {
-                $0.cluster.status.backup.writer = writer
-                $0.cluster.status.backup.writer?.stoppedHosts = ["cp-2"]
+            Scenario("StandbyStopped", "QuorateHostDown", base) {
+                elect(&$0) { $0.writer.stoppedHosts = ["cp-2"] }
+                $0.cluster.status.backup.writer = $0.observed.external?.election?.lease?.writer
             },
+            Scenario("HostsNotRestored", "EtcdRestoreIncomplete", base) { elect(&$0) { $0.incompleteRestore = "Go on." } },
+            Scenario("TwoClustersServe", "EtcdTwoClusters", base) { elect(&$0) { $0.secondCluster = "Stop cp-2." } },
             Scenario("Standby", nil, passive) { _ in },
             Scenario("WriterLost", Self.failed, passive) { elect(&$0) { $0.liveness = .expired } },
             Scenario("FilesMissing", Self.other, base) {

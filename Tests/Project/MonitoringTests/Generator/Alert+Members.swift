@@ -6,7 +6,7 @@ extension Alert {
         // A member that was there within a day and does not answer has none either.
         Self.member(
             .quorate,
-            "max by (namespace, cluster) (etcd_server_has_leader{cluster!=''} "
+            "max by (\(Self.memberKey)) (etcd_server_has_leader{cluster!=''} "
                 + "or 0 * last_over_time(etcd_server_has_leader{cluster!=''}[1d])) == 0", minutes: 1,
             "Members have no leader: nothing can be written."),
         // Without `last_over_time` it would be any target that has the label.
@@ -28,7 +28,7 @@ extension Alert {
             "The round trip from {{ $labels.instance }} to the member {{ $labels.To }} takes {{ $value | humanizeDuration }}."),
         Self.member(
             .leaderUnstable,
-            "max by (namespace, cluster) (increase(etcd_server_leader_changes_seen_total{cluster!=''}[15m])) >= 4"
+            "max by (\(Self.memberKey)) (increase(etcd_server_leader_changes_seen_total{cluster!=''}[15m])) >= 4"
                 + Self.without("Slow.+"), minutes: 5,
             "The leader changed {{ $value | humanize }} times in 15 minutes."),
         Self.member(
@@ -65,14 +65,25 @@ extension Alert {
 
     /// How many requests are answered in a second, but for streams.
     private static func requests(_ more: String) -> String {
-        "sum by (namespace, cluster) (rate(grpc_server_handled_total{cluster!='',grpc_service=~'etcdserverpb.+',"
+        "sum by (\(Self.memberKey)) (rate(grpc_server_handled_total{cluster!='',grpc_service=~'etcdserverpb.+',"
             + "grpc_type='unary'\(more)}[5m]))"
     }
 
     /// But for clusters that have one of these alerts already, or soon will: they tell of the cause.
     /// - Parameter names: Without `Etcd`, with `|` between them.
     private static func without(_ names: String) -> String {
-        " unless on (namespace, cluster) ALERTS{alertname=~'Etcd(\(names))'}"
+        Self.except("ALERTS{alertname=~'Etcd(\(names))'}")
+    }
+
+    /// The labels that identify a member's cluster. Its namespace is its pod's, so no collector moves that aside.
+    private static let memberKey = "namespace, cluster, exported_cluster"
+
+    /// But for the members of the clusters that have one of these series, which may be a controller's. Members that lack
+    /// `exported_cluster` where the controller has it cannot be told apart within their namespace.
+    private static func except(_ query: String) -> String {
+        let moved = "label_replace(\(query), 'namespace', '$1', 'exported_namespace', '(.+)')"
+        return
+            " unless on (\(Self.memberKey)) (group by (\(Self.memberKey)) (\(moved)) or group by (namespace, cluster) (\(moved)))"
     }
 
     /// It has the name and severity of the controller's alert for that condition.
@@ -81,7 +92,7 @@ extension Alert {
         // The members of a deleted cluster, or of a drill's copy, are meant to disappear.
         let covered = "quorate_cluster_quorate or \(Self.lastMonitored) == 0"
         var alert = Alert(
-            condition.alert.name, "\(expression) unless on (namespace, cluster) (\(covered))", minutes: minutes,
+            condition.alert.name, expression + Self.except(covered), minutes: minutes,
             condition.severity, summary,
             advice: "Start a controller: it reports which member is the cause, and the fix.", part: kind)
         alert.isOfMembers = true
@@ -90,7 +101,7 @@ extension Alert {
 
     /// The time that 99 of 100 do not exceed, in seconds, where it is longer than that.
     private static func slowest(_ histogram: String, _ labels: String, over limit: String) -> String {
-        "histogram_quantile(0.99, sum by (namespace, cluster, \(labels), le) (rate(\(histogram)_bucket{cluster!=''}[5m]))) "
+        "histogram_quantile(0.99, sum by (\(Self.memberKey), \(labels), le) (rate(\(histogram)_bucket{cluster!=''}[5m]))) "
             + "> \(limit)"
     }
 }

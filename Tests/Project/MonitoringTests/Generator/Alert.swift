@@ -32,6 +32,16 @@ package struct Alert: Sendable, Hashable {
         self.part = part.description
     }
 
+    /// The labels that identify a cluster. A collector that sets `namespace` or `cluster` itself keeps the controller's values in
+    /// the last two, which are otherwise empty.
+    static let key = "namespace, cluster, exported_namespace, exported_cluster"
+    static let sameCluster = "on (\(Self.key))"
+    /// Sites and control-plane hosts share a cluster's name, so a cause must come from the same controller as its consequence.
+    static let sameController = "on (\(Self.key), instance)"
+    /// Templates for the cluster's own namespace and name.
+    static let namespace = "{{ or $labels.exported_namespace $labels.namespace }}"
+    private static let cluster = "{{ or $labels.exported_cluster $labels.cluster }}"
+
     /// The `runbook_url`, relative to the top of the repository: the alert's emergency runbook if it has one, or else its
     /// section of the troubleshooting guide.
     package var link: String { Self.runbooks[self.name] ?? "docs/guides/troubleshooting.md#\(self.part.lowercased())" }
@@ -39,6 +49,8 @@ package struct Alert: Sendable, Hashable {
     /// The emergency runbooks, by the name of the alert.
     private static let runbooks = [
         "EtcdQuorumLost": "docs/emergency/lost-quorum.md",
+        "EtcdRestoreIncomplete": "docs/emergency/kubeadm.md#finish-an-incomplete-restore",
+        "EtcdTwoClusters": "docs/emergency/kubeadm.md#stop-a-second-cluster",
         "QuorateClusterAbsent": "docs/emergency/lost-controller.md",
         "QuorateNotActing": "docs/emergency/lost-controller.md",
     ]
@@ -46,10 +58,13 @@ package struct Alert: Sendable, Hashable {
     /// As a file of rules has it.
     var node: Node {
         let isOfCluster = self.expression.contains("cluster")
-        let place = isOfCluster ? "{{ $labels.namespace }}/{{ $labels.cluster }}: " : ""
+        let host =
+            self.expression.hasPrefix("max by (\(Self.key), backup_host")
+            ? "{{ with $labels.backup_host }} on {{ . }}{{ end }}" : ""
+        let place = isOfCluster ? "\(Self.namespace)/\(Self.cluster)\(host): " : ""
         // The controller has to be there to answer.
         let isDescribed = isOfCluster && !self.isOfMembers
-        let next = isDescribed ? " More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}" : ""
+        let next = isDescribed ? " More: quorate describe \(Self.cluster) -n \(Self.namespace)" : ""
         var rule: Mapping = ["alert": .string(self.name), "expr": .string(self.expression)]
         if self.minutes > 0 { rule["for"] = .string("\(self.minutes)m") }
         var labels: Mapping = ["severity": .string(self.severity.alertLabel)]

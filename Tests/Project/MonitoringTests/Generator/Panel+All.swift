@@ -46,8 +46,8 @@ extension Panel {
                 [Query("max(\(Self.conditions.map(\.expression).joined(separator: " or "))) or vector(3)", "")]),
             Panel(
                 "Quorum", as: .stat, levels: [Level(0, "red", "lost"), Level(1, "green", "yes")],
-                "Whether a majority of the voters responds. Without quorum, nothing can be written.",
-                [Query(Self.of("quorate_cluster_quorate"), "")]),
+                "Whether the cluster has quorum, if a controller can tell. Without quorum, nothing can be written.",
+                [Query("max(\(Self.of("quorate_cluster_quorate")) == 1 or 0 * (\(Self.quorumLost) == 1))", "")]),
             Panel(
                 "Members missing", as: .stat, levels: [Level(0, "green", "none"), Level(1, "red")],
                 "Compared with the desired number.",
@@ -104,12 +104,14 @@ extension Panel {
                 ]),
         ])
 
+    private static let quorumLost = Self.of("quorate_cluster_condition", ",type='Quorate',status='false'")
+
     private static let urgencies = [Level(0, "green", "fine"), Level(1, "orange", "warning"), Level(2, "red", "critical")]
 
     /// The conditions that are troubles, as far as the cluster has them, by how urgent they are. One series is always there.
     private static let conditions: [Query] = {
         let severities = [Severity.critical, .warning]
-        let quorate = "max(\(Self.of("quorate_cluster_quorate")) == bool 0)"
+        let quorate = "max(\(Self.quorumLost) or 0 * \(Self.of("quorate_cluster_quorate")))"
         let others = Condition.Status.allCases.flatMap { status in severities.compactMap { Self.holds(status, $0) } }
         return [Self.weighted(quorate, AlertedCondition.of(.quorate).severity, "Quorate")] + others
             + severities.map(Self.findings)

@@ -25,8 +25,10 @@ extension BackupRules {
             self.event("BackupsTakenOver", "This controller writes the backups now, in term \(writer.term).", .warning)
         }
         // A takeover has its own event, which covers the former writer.
-        for host in writer.stoppedHosts where before?.standbyHosts.contains(host) == true {
-            self.event("StandbyStopped", BackupWriter.stoppedMessage(host), .warning)
+        if let lease = self.input.observed.external?.election?.lease {
+            for host in writer.stoppedHosts where before?.standbyHosts.contains(host) == true {
+                self.event("StandbyStopped", lease.problem(of: host), .warning)
+            }
         }
         guard writer.isPassive else { return }
         self.state.backup.lastScheduledTime = self.input.observed.snapshots?.snapshots.last?.labels.takenAt

@@ -110,6 +110,9 @@ extension RuleContext {
             return nil
         }
         let id = String(other, radix: 16)
+        if self.input.observed.external?.election?.lease?.incompleteRestore != nil {
+            return "\(endpoint) belongs to cluster \(id) while a restore is incomplete. Finish or cancel that restore."
+        }
         guard let expected = self.spec.external.flatMap(self.status.pinnedClusterID) else {
             return "The endpoints belong to different clusters, such as \(endpoint) to \(id). Give those of only one."
         }
