@@ -13,373 +13,409 @@ groups:
       description: Start one, or check its log for why it is not the leader. Members keep running without it.
       runbook_url: docs/emergency/lost-controller.md
   - alert: QuorateClusterAbsent
-    expr: "max by (namespace, cluster, uid) (last_over_time(quorate_cluster_monitored[1d]) == 1 unless on (namespace, cluster, instance) quorate_cluster_monitored) unless on (namespace, cluster, uid) (quorate_cluster_monitored or last_over_time(quorate_cluster_monitored[1d]) == 0)"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster, uid) ((last_over_time(quorate_cluster_monitored[1d]) == 1 unless on (namespace, cluster, exported_namespace, exported_cluster, instance) quorate_cluster_monitored unless on (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_cluster_monitored or last_over_time(quorate_cluster_monitored[1d]) == 0)) unless on (namespace, cluster, exported_namespace, exported_cluster, instance) last_over_time(quorate_backup_host_term[1d]) or last_over_time(quorate_backup_host_term[1d]) and on (namespace, cluster, exported_namespace, exported_cluster, instance) (last_over_time(quorate_cluster_monitored[1d]) == 1 unless on (namespace, cluster, exported_namespace, exported_cluster, instance) quorate_cluster_monitored unless on (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_cluster_monitored or last_over_time(quorate_cluster_monitored[1d]) == 0)) unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (last_over_time(quorate_backup_host_term[1d]) and on (namespace, cluster, exported_namespace, exported_cluster, uid) quorate_backup_host_term{role!='excluded'}))"
     for: 5m
     labels:
       severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: No controller reports on the cluster any more, so its backups and repairs may have stopped."
-      description: "Start or recover its controller, and check that Prometheus reaches it. It was at{{ range printf \"last_over_time(quorate_cluster_monitored{uid='%s'}[1d])\" $labels.uid | query }} {{ .Labels.instance }}{{ end }}. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: No controller reports on the cluster any more, so its backups and repairs may have stopped."
+      description: "Start or recover its controller, and check that Prometheus reaches it. It was at{{ range printf \"group by (instance) (last_over_time(quorate_cluster_monitored{uid='%[1]s'}[1d]) or last_over_time(quorate_backup_host_term{uid='%[1]s'}[1d]))\" $labels.uid | query | sortByLabel \"instance\" }} {{ .Labels.instance }}{{ end }}. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: docs/emergency/lost-controller.md
+  - alert: QuorateHostFailing
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster, backup_host) ((quorate_backup_host_term{role!='writer'} and on (namespace, cluster, exported_namespace, exported_cluster, uid) quorate_backup_host_term{role='writer'} or quorate_backup_host_term{role='writer'} < on (namespace, cluster, exported_namespace, exported_cluster, uid) group_left () max by (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role='writer'})) and on (namespace, cluster, exported_namespace, exported_cluster, instance) quorate_backup_findings{severity=~'critical|unknown',condition!~'RollbackDetected|RestoreIncomplete|SecondCluster'} or (quorate_backup_host_term and on (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role!='excluded'} and on (namespace, cluster, exported_namespace, exported_cluster, instance) quorate_cluster_quorate == 1)) and on (namespace, cluster, exported_namespace, exported_cluster, instance) quorate_cluster_quorate == 0)"
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}{{ with $labels.backup_host }} on {{ . }}{{ end }}: This host cannot use the backup store or etcd. Another host reports on the cluster."
+      description: "Run sudo quorate check on that host, and fix the cause that it names. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
+      runbook_url: "docs/guides/troubleshooting.md#hostfailing"
+  - alert: QuorateHostDown
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster, backup_host) (quorate_backup_host_ready == 0 or (last_over_time(quorate_backup_host_term[1d]) and on (namespace, cluster, exported_namespace, exported_cluster, uid) quorate_backup_host_term{role!='excluded'}) and on (namespace, cluster, exported_namespace, exported_cluster, instance) (last_over_time(quorate_cluster_monitored[1d]) == 1 unless on (namespace, cluster, exported_namespace, exported_cluster, instance) quorate_cluster_monitored unless on (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_cluster_monitored or last_over_time(quorate_cluster_monitored[1d]) == 0)) and on (namespace, cluster, exported_namespace, exported_cluster, backup_host) quorate_backup_host_ready) unless on (namespace, cluster, exported_namespace, exported_cluster, backup_host) ALERTS{alertname='QuorateHostFailing'}"
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}{{ with $labels.backup_host }} on {{ . }}{{ end }}: This host cannot take the backups over, or Prometheus does not reach it. Another host reports on the cluster."
+      description: "Run sudo quorate check on another host to see why. Then repair this one, or retire it. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
+      runbook_url: "docs/guides/troubleshooting.md#hostdown"
   - alert: EtcdDataLost
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='DataLost',status='true'}) == 1 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_quorate) == 0)"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='DataLost',status='true'} == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) (max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_quorate) == 0)"
     for: 1m
     labels:
       severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A member's data directory is gone."
-      description: "Do not stop any member. Take a snapshot of what they still serve. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: A member's data directory is gone."
+      description: "Do not stop any member. Take a snapshot of what they still serve. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#datalost"
   - alert: EtcdUnobserved
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Available',status='unknown'}) == 1 unless on (namespace, cluster) (quorate_cluster_condition{type=~'AuthenticationRequired',status='true'} == 1)"
-    for: 10m
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='Available',status='unknown'} == 1 unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_host_term and on (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role!='excluded'} and on (namespace, cluster, exported_namespace, exported_cluster, instance) quorate_cluster_quorate == 1))) and on (namespace, cluster, exported_namespace, exported_cluster) (quorate_member_database_size_bytes > 0 or quorate_cluster_quorate offset 14m == 0) unless on (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type=~'AuthenticationRequired',status='true'} == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) ALERTS{alertname='EtcdQuorumLost'}"
+    for: 3m
     labels:
-      severity: warning
+      severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The controller cannot observe the members, and changes nothing."
-      description: "Restore the controller's access to the members' hosts and addresses. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: The controller cannot see the cluster, so it is unknown whether clients are served."
+      description: "Try a client. If it is served, restore the controller's access to the members. If not, bring their hosts back. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#available"
   - alert: EtcdMemberDown
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Degraded',status='true'}) == 1 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_quorate) == 0) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1) unless on (namespace, cluster) (quorate_cluster_condition{type=~'DataLost|ClusterIDMismatch|AuthenticationRequired',status='true'} == 1) unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_condition{type='Available',status='unknown'}) == 1)"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='Degraded',status='true'} == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) (max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_quorate) == 0) unless on (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_planned_disruption == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type=~'DataLost|ClusterIDMismatch|AuthenticationRequired',status='true'} == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) (max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='Available',status='unknown'} == 1 unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_host_term and on (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role!='excluded'} and on (namespace, cluster, exported_namespace, exported_cluster, instance) quorate_cluster_quorate == 1))))"
     for: 10m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Fewer members are ready than the spec requires, so the next failure may stop the cluster."
-      description: "Check what blocks the controller from replacing the member. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: Fewer members are ready than the spec requires, so the next failure may stop the cluster."
+      description: "Check what blocks the controller from replacing the member. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#degraded"
   - alert: EtcdQuorumLost
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Quorate',status='false'}) == 1 and on (namespace, cluster) (quorate_member_database_size_bytes > 0 or quorate_cluster_quorate offset 14m == 0) unless on (namespace, cluster) (quorate_cluster_condition{type=~'ClusterIDMismatch',status='true'} == 1) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1)"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='Quorate',status='false'} == 1 unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_host_term and on (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role!='excluded'} and on (namespace, cluster, exported_namespace, exported_cluster, instance) quorate_cluster_quorate == 1))) and on (namespace, cluster, exported_namespace, exported_cluster) (quorate_member_database_size_bytes > 0 or quorate_cluster_quorate offset 14m == 0) unless on (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type=~'ClusterIDMismatch',status='true'} == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_planned_disruption == 1)"
     for: 1m
     labels:
       severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A majority of the members is unreachable, so nothing can be written."
-      description: "Bring the missing members' hosts back, or restore the cluster. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: A majority of the members is down or has no leader, so nothing can be written."
+      description: "Bring the missing members' hosts back, or restore the cluster. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: docs/emergency/lost-quorum.md
   - alert: EtcdControllerRefused
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='AuthenticationRequired',status='true'}) == 1"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster, backup_host) ((quorate_cluster_condition{type='AuthenticationRequired',status='true'} == 1) * on (namespace, cluster, exported_namespace, exported_cluster, instance) group_left (backup_host) group by (namespace, cluster, exported_namespace, exported_cluster, instance, backup_host) (quorate_backup_host_term) or on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_cluster_condition{type='AuthenticationRequired',status='true'} == 1))"
     for: 5m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The members refuse the controller: it takes no snapshots and changes no members."
-      description: "Give the controller the root password. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}{{ with $labels.backup_host }} on {{ . }}{{ end }}: The members refuse the controller: it takes no snapshots and changes no members."
+      description: "Give the controller the root password. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#authenticationrequired"
   - alert: EtcdCertificateExpiry
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='CertificateExpiry',status='true'}) == 1"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster, backup_host) ((quorate_cluster_condition{type='CertificateExpiry',status='true'} == 1) * on (namespace, cluster, exported_namespace, exported_cluster, instance) group_left (backup_host) group by (namespace, cluster, exported_namespace, exported_cluster, instance, backup_host) (quorate_backup_host_term) or on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_cluster_condition{type='CertificateExpiry',status='true'} == 1))"
     for: 5m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A certificate expires soon, or has expired."
-      description: "Renew the client certificate or replace the file that the condition names, or check what blocks the controller from issuing one. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}{{ with $labels.backup_host }} on {{ . }}{{ end }}: A certificate expires soon, or has expired."
+      description: "Renew the client certificate or replace the file that the condition names, or check what blocks the controller from issuing one. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#certificateexpiry"
   - alert: EtcdAlarm
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='AlarmsActive',status='true'}) == 1 unless on (namespace, cluster) (quorate_cluster_condition{type=~'MemberDiffers',status='true'} == 1)"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='AlarmsActive',status='true'} == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type=~'MemberDiffers',status='true'} == 1)"
     for: 1m
     labels:
       severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A member raised an alarm: its database is full, or its data differs from the others'."
-      description: "Raise the quota if the controller cannot free space. Replace a corrupt member. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: A member raised an alarm: its database is full, or its data differs from the others'."
+      description: "Raise the quota if the controller cannot free space. Replace a corrupt member. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#alarmsactive"
   - alert: EtcdClusterMixed
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='ClusterIDMismatch',status='true'}) == 1"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='ClusterIDMismatch',status='true'} == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type=~'RestoreIncomplete',status='true'} == 1)"
     for: 1m
     labels:
       severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Members of another cluster respond at its addresses."
-      description: "Stop writing until you know which cluster these members belong to. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: Members of another cluster respond at its addresses."
+      description: "Stop writing until you know which cluster these members belong to. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#clusteridmismatch"
   - alert: EtcdQuorumAtRisk
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='QuorumAtRisk',status='true'}) == 1 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_quorate) == 0) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1)"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='QuorumAtRisk',status='true'} == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) (max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_quorate) == 0) unless on (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_planned_disruption == 1)"
     for: 15m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The loss of one zone or node would lose quorum."
-      description: "Make a host or node available elsewhere, so that the controller can move a member. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: The loss of one zone or node would lose quorum."
+      description: "Make a host or node available elsewhere, so that the controller can move a member. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#quorumatrisk"
   - alert: EtcdSlowLog
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='SlowLog',status='true'}) == 1"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='SlowLog',status='true'} == 1)"
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: WAL fsync is slow on a member's disk, and every write waits for it."
-      description: "Give the members dedicated disks, preferably SSDs, and check what else writes to that member's disk. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: WAL fsync is slow on a member's disk, and every write waits for it."
+      description: "Give the members dedicated disks, preferably SSDs, and check what else writes to that member's disk. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#slowlog"
   - alert: EtcdSlowCommits
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='SlowCommits',status='true'}) == 1 unless on (namespace, cluster) (max_over_time(quorate_cluster_condition{type=~'SlowLog',status='true'}[15m]) == 1)"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='SlowCommits',status='true'} == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) (max_over_time(quorate_cluster_condition{type=~'SlowLog',status='true'}[15m]) == 1)"
     for: 5m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Database commits are slow on a member's disk."
-      description: "Check what else uses that member's disk. Smaller transactions and values also help. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: Database commits are slow on a member's disk."
+      description: "Check what else uses that member's disk. Smaller transactions and values also help. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#slowcommits"
   - alert: EtcdSlowNetwork
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='SlowNetwork',status='true'}) == 1 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_quorate) == 0)"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='SlowNetwork',status='true'} == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) (max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_quorate) == 0)"
     for: 5m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Network latency between members is high, and every write waits for a majority of them."
-      description: "Check for packet loss and saturated links between those members. Distant members need a longer heartbeat interval and election timeout. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: Network latency between members is high, and every write waits for a majority of them."
+      description: "Check for packet loss and saturated links between those members. Distant members need a longer heartbeat interval and election timeout. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#slownetwork"
   - alert: EtcdLeaderUnstable
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='LeaderUnstable',status='true'}) == 1 unless on (namespace, cluster) (max_over_time(quorate_cluster_condition{type=~'SlowLog|SlowCommits|SlowNetwork|Overloaded',status='true'}[15m]) == 1)"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='LeaderUnstable',status='true'} == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) (max_over_time(quorate_cluster_condition{type=~'SlowLog|SlowCommits|SlowNetwork|Overloaded',status='true'}[15m]) == 1)"
     for: 5m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The cluster has frequent leader elections, and accepts no writes during each."
-      description: "If SlowLog, SlowNetwork or Overloaded is True, fix that first. Otherwise check the members' logs for why they lose their leader. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: The cluster has frequent leader elections, and accepts no writes during each."
+      description: "If SlowLog, SlowNetwork or Overloaded is True, fix that first. Otherwise check the members' logs for why they lose their leader. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#leaderunstable"
   - alert: EtcdOverloaded
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Overloaded',status='true'}) == 1 unless on (namespace, cluster) (max by (namespace, cluster) (min_over_time(quorate_cluster_quorate[15m])) == 0)"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='Overloaded',status='true'} == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) (max by (namespace, cluster, exported_namespace, exported_cluster) (min_over_time(quorate_cluster_quorate[15m])) == 0)"
     for: 5m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Members cannot keep up with client requests."
-      description: "Give the members more CPU, or reduce the load: smaller ranges, fewer writes, fewer watches on the same keys. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: Members cannot keep up with client requests."
+      description: "Give the members more CPU, or reduce the load: smaller ranges, fewer writes, fewer watches on the same keys. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#overloaded"
   - alert: EtcdLargeDatabase
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='LargeDatabase',status='true'}) == 1 unless on (namespace, cluster) (quorate_cluster_condition{type=~'AlarmsActive',status='true'} == 1)"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='LargeDatabase',status='true'} == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type=~'AlarmsActive',status='true'} == 1)"
     for: 5m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The database is close to its quota. At the quota, the cluster refuses writes."
-      description: "Delete unused keys, compact and defragment, or raise the quota. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: The database is close to its quota. At the quota, the cluster refuses writes."
+      description: "Delete unused keys, compact and defragment, or raise the quota. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#largedatabase"
   - alert: EtcdFragmented
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Fragmented',status='true'}) == 1 unless on (namespace, cluster) (quorate_cluster_condition{type=~'AlarmsActive|LargeDatabase',status='true'} == 1)"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='Fragmented',status='true'} == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type=~'AlarmsActive|LargeDatabase',status='true'} == 1)"
     for: 5m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: More than half of a member's database is free pages, which etcd counts towards its quota."
-      description: "Defragment the members one at a time, for example with a schedule in spec.maintenance. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: More than half of a member's database is free pages, which etcd counts towards its quota."
+      description: "Defragment the members one at a time, for example with a schedule in spec.maintenance. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#fragmented"
   - alert: EtcdDiskFilling
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='DiskFilling',status='true'}) == 1"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='DiskFilling',status='true'} == 1)"
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A member's data volume is filling up. A member that runs out of space exits."
-      description: "Remove other files from the volume, or expand it. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: A member's data volume is filling up. A member that runs out of space exits."
+      description: "Remove other files from the volume, or expand it. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#diskfilling"
   - alert: EtcdLogGrowing
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='LogGrowing',status='true'}) == 1"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='LogGrowing',status='true'} == 1)"
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A member's WAL is much larger than usual, which slows restarts and fills the volume."
-      description: "If values are large, lower the snapshot count. Otherwise check the member's log for why old segments are not purged. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: A member's WAL is much larger than usual, which slows restarts and fills the volume."
+      description: "If values are large, lower the snapshot count. Otherwise check the member's log for why old segments are not purged. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#loggrowing"
   - alert: EtcdMemberDiffers
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='MemberDiffers',status='true'}) == 1"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='MemberDiffers',status='true'} == 1)"
     labels:
       severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A member's data differs from the others' at the same revision."
-      description: "Quorate replaces a member that differs from the majority. Without a majority, you decide which member is correct: quorate restore shows what can be restored. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: A member's data differs from the others' at the same revision."
+      description: "Quorate replaces a member that differs from the majority. Without a majority, you decide which member is correct: quorate restore shows what can be restored. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#memberdiffers"
+  - alert: EtcdTwoClusters
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_backup_findings{severity=~'critical|unknown',condition='SecondCluster'})"
+    for: 1m
+    labels:
+      severity: critical
+    annotations:
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: Two clusters accept writes, and only one of them is backed up."
+      description: "Stop etcd on the hosts that sudo quorate check names. Do not set spec.backup.supersedes. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
+      runbook_url: "docs/emergency/kubeadm.md#stop-a-second-cluster"
+  - alert: EtcdRestoreIncomplete
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_backup_findings{severity=~'critical|unknown',condition='RestoreIncomplete'})"
+    for: 3m
+    labels:
+      severity: critical
+    annotations:
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: A restore is half done. Writes that the old cluster still accepts will be discarded."
+      description: "Continue or cancel it with the restore-host command that sudo quorate check prints on any host. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
+      runbook_url: "docs/emergency/kubeadm.md#finish-an-incomplete-restore"
   - alert: EtcdArchiveBehind
-    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'critical|unknown',condition=~'BackupReady|',reason!='VerificationOverdue'} unless on (namespace, cluster, instance) quorate_cluster_condition{type='Quorate',status='false'} == 1) and (max by (namespace, cluster) (quorate_backup_archive_max_lag_seconds) unless min by (namespace, cluster) (quorate_backup_archive_lag_seconds) <= max by (namespace, cluster) (quorate_backup_archive_max_lag_seconds))"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) ((quorate_backup_findings{severity=~'critical|unknown',condition=~'BackupReady|',reason!='VerificationOverdue'}) unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_host_term{role!='writer'} and on (namespace, cluster, exported_namespace, exported_cluster, uid) quorate_backup_host_term{role='writer'} or quorate_backup_host_term{role='writer'} < on (namespace, cluster, exported_namespace, exported_cluster, uid) group_left () max by (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role='writer'})) unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_cluster_condition{type='Quorate',status='false'} == 1 unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_host_term and on (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role!='excluded'} and on (namespace, cluster, exported_namespace, exported_cluster, instance) quorate_cluster_quorate == 1)))) and (max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_backup_archive_max_lag_seconds) unless min by (namespace, cluster, exported_namespace, exported_cluster) (quorate_backup_archive_lag_seconds) <= max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_backup_archive_max_lag_seconds))"
     for: 5m
     labels:
       severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Recent writes are not known to be in the backup store, and could not be restored from it."
-      description: "Check whether the backup store is reachable, full or slow. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: Recent writes are not known to be in the backup store, and could not be restored from it."
+      description: "Check whether the backup store is reachable, full or slow. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#backupready"
   - alert: EtcdBackupFailed
-    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'critical|unknown',condition=~'BackupReady|',reason!='VerificationOverdue'} unless on (namespace, cluster, instance) quorate_cluster_condition{type='Quorate',status='false'} == 1 unless on (namespace, cluster, instance) quorate_backup_findings{severity=~'critical|unknown',condition='BackupVerified',severity='critical'}) unless on (namespace, cluster) ALERTS{alertname='EtcdArchiveBehind',alertstate='firing'}"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) ((quorate_backup_findings{severity=~'critical|unknown',condition=~'BackupReady|',reason!='VerificationOverdue'}) unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_host_term{role!='writer'} and on (namespace, cluster, exported_namespace, exported_cluster, uid) quorate_backup_host_term{role='writer'} or quorate_backup_host_term{role='writer'} < on (namespace, cluster, exported_namespace, exported_cluster, uid) group_left () max by (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role='writer'})) unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_cluster_condition{type='Quorate',status='false'} == 1 unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_host_term and on (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role!='excluded'} and on (namespace, cluster, exported_namespace, exported_cluster, instance) quorate_cluster_quorate == 1))) unless on (namespace, cluster, exported_namespace, exported_cluster, instance) quorate_backup_findings{severity=~'critical|unknown',condition='BackupVerified',severity='critical'}) unless on (namespace, cluster, exported_namespace, exported_cluster) ALERTS{alertname='EtcdArchiveBehind',alertstate='firing'}"
     for: 10m
     labels:
       severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The latest data is not backed up, or the backup store cannot be read."
-      description: "Fix the cause that status.backup.findings names, then take a snapshot. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: The latest data is not backed up, or the backup store cannot be read."
+      description: "Fix the cause that status.backup.findings names, then take a snapshot. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#backupready"
   - alert: EtcdBackupCopyBehind
-    expr: "max by (namespace, cluster, copy) (quorate_backup_copy_ready == 0 and on (namespace, cluster, instance) quorate_backup_findings{severity=~'critical|unknown',condition='BackupCopiesReady'} unless on (namespace, cluster, instance) quorate_backup_findings{severity=~'critical|unknown',condition='BackupReady'})"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster, copy) (quorate_backup_copy_ready == 0 and on (namespace, cluster, exported_namespace, exported_cluster, instance) ((quorate_backup_findings{severity=~'critical|unknown',condition='BackupCopiesReady'}) unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_host_term{role!='writer'} and on (namespace, cluster, exported_namespace, exported_cluster, uid) quorate_backup_host_term{role='writer'} or quorate_backup_host_term{role='writer'} < on (namespace, cluster, exported_namespace, exported_cluster, uid) group_left () max by (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role='writer'}))) unless on (namespace, cluster, exported_namespace, exported_cluster, instance) quorate_backup_findings{severity=~'critical|unknown',condition='BackupReady'})"
     for: 10m
     labels:
       severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A copy of the backups is not up to date, so the loss of the first store would lose data."
-      description: "Fix the cause that status.backup.copies names for {{ $labels.copy }}. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: A copy of the backups is not up to date, so the loss of the first store would lose data."
+      description: "Fix the cause that status.backup.copies names for {{ $labels.copy }}. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#backupcopiesready"
   - alert: EtcdBackupDamaged
-    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'critical|unknown',condition='BackupVerified',severity='critical'})"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) ((quorate_backup_findings{severity=~'critical|unknown',condition='BackupVerified',severity='critical'}) unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_host_term{role!='writer'} and on (namespace, cluster, exported_namespace, exported_cluster, uid) quorate_backup_host_term{role='writer'} or quorate_backup_host_term{role='writer'} < on (namespace, cluster, exported_namespace, exported_cluster, uid) group_left () max by (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role='writer'})))"
     labels:
       severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A snapshot is damaged: the cluster cannot be restored from it."
-      description: "Take another snapshot, and check the backup store's disk. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: A snapshot is damaged: the cluster cannot be restored from it."
+      description: "Take another snapshot, and check the backup store's disk. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#backupverified"
   - alert: EtcdRolledBack
-    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'critical|unknown',condition='RollbackDetected'})"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) ((quorate_backup_findings{severity=~'critical|unknown',condition='RollbackDetected'}) unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_host_term{role!='writer'} and on (namespace, cluster, exported_namespace, exported_cluster, uid) quorate_backup_host_term{role='writer'} or quorate_backup_host_term{role='writer'} < on (namespace, cluster, exported_namespace, exported_cluster, uid) group_left () max by (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role='writer'})))"
     labels:
       severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The cluster was restored or replaced, and may lack data that its earlier backups have."
-      description: "Restore the earlier timeline, or accept the rollback as the condition says. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: The cluster was restored or replaced, and may lack data that its earlier backups have."
+      description: "Restore the earlier timeline, or accept the rollback as the condition says. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#rollbackdetected"
   - alert: EtcdBackupRemovalPending
-    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'warning',condition='BackupRemovalPending'})"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_backup_findings{severity=~'warning',condition='BackupRemovalPending'})"
     for: 10m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A changed retention policy will remove backups within 24 hours."
-      description: "Revert the change, or approve it as the condition says. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: A changed retention policy will remove backups within 24 hours."
+      description: "Revert the change, or approve it as the condition says. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#backupremovalpending"
   - alert: EtcdBackupUnverified
-    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'critical|unknown',condition='BackupVerified',severity='unknown'} or quorate_backup_findings{severity=~'critical|unknown',reason='VerificationOverdue'})"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) ((quorate_backup_findings{severity=~'critical|unknown',condition='BackupVerified',severity='unknown'} or quorate_backup_findings{severity=~'critical|unknown',reason='VerificationOverdue'}) unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_host_term{role!='writer'} and on (namespace, cluster, exported_namespace, exported_cluster, uid) quorate_backup_host_term{role='writer'} or quorate_backup_host_term{role='writer'} < on (namespace, cluster, exported_namespace, exported_cluster, uid) group_left () max by (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role='writer'})))"
     for: 10m
     labels:
       severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Backups could not be verified, so it is unknown whether they can be restored."
-      description: "Fix the cause that status.backup.findings names, such as the identity, the backup store or free space. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: Backups could not be verified, so it is unknown whether they can be restored."
+      description: "Fix the cause that status.backup.findings names, such as the identity, the backup store or free space. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#backupverified"
   - alert: EtcdOldBackupDamaged
-    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'warning',reason='OlderSnapshotDamaged'})"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_backup_findings{severity=~'warning',reason='OlderSnapshotDamaged'})"
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: An older snapshot is damaged. The newest one is intact."
-      description: "Check the backup store's disk. The alert resolves when that snapshot is removed. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: An older snapshot is damaged. The newest one is intact."
+      description: "Check the backup store's disk. The alert resolves when that snapshot is removed. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#backupverified"
   - alert: EtcdSpecRefused
-    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'warning',condition='Synced'})"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster, backup_host) ((quorate_backup_findings{severity=~'warning',condition='Synced'}) * on (namespace, cluster, exported_namespace, exported_cluster, instance) group_left (backup_host) group by (namespace, cluster, exported_namespace, exported_cluster, instance, backup_host) (quorate_backup_host_term) or on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_findings{severity=~'warning',condition='Synced'}))"
     for: 10m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The controller refuses the cluster's spec, and keeps the previous one."
-      description: "Correct the spec as the Synced condition says. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}{{ with $labels.backup_host }} on {{ . }}{{ end }}: The controller refuses the cluster's spec, and keeps the previous one."
+      description: "Correct the spec as the Synced condition says. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#synced"
   - alert: EtcdBackupFinding
-    expr: "max by (namespace, cluster, reason) (quorate_backup_findings{severity=~'critical|unknown'} unless quorate_backup_findings{severity=~'critical|unknown',condition=~'BackupReady|',reason!='VerificationOverdue'} unless quorate_backup_findings{severity=~'critical|unknown',condition='BackupVerified',severity='critical'} unless quorate_backup_findings{severity=~'critical|unknown',condition='BackupVerified',severity='unknown'} unless quorate_backup_findings{severity=~'critical|unknown',reason='VerificationOverdue'} unless quorate_backup_findings{severity=~'critical|unknown',condition='BackupCopiesReady'} unless quorate_backup_findings{severity=~'critical|unknown',condition='RollbackDetected'})"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster, reason) ((quorate_backup_findings{severity=~'critical|unknown'} unless quorate_backup_findings{severity=~'critical|unknown',condition=~'BackupReady|',reason!='VerificationOverdue'} unless quorate_backup_findings{severity=~'critical|unknown',condition='BackupVerified',severity='critical'} unless quorate_backup_findings{severity=~'critical|unknown',condition='BackupVerified',severity='unknown'} unless quorate_backup_findings{severity=~'critical|unknown',reason='VerificationOverdue'} unless quorate_backup_findings{severity=~'critical|unknown',condition='BackupCopiesReady'} unless quorate_backup_findings{severity=~'critical|unknown',condition='RollbackDetected'} unless quorate_backup_findings{severity=~'critical|unknown',condition='RestoreIncomplete'} unless quorate_backup_findings{severity=~'critical|unknown',condition='SecondCluster'}) unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_host_term{role!='writer'} and on (namespace, cluster, exported_namespace, exported_cluster, uid) quorate_backup_host_term{role='writer'} or quorate_backup_host_term{role='writer'} < on (namespace, cluster, exported_namespace, exported_cluster, uid) group_left () max by (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role='writer'})))"
     for: 10m
     labels:
       severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The backups have a problem: {{ $labels.reason }}."
-      description: "Fix the cause that status.backup.findings names. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: The backups have a problem: {{ $labels.reason }}."
+      description: "Fix the cause that status.backup.findings names. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#findings"
   - alert: EtcdBackupFinding
-    expr: "max by (namespace, cluster, reason) (quorate_backup_findings{severity=~'warning'} unless quorate_backup_findings{severity=~'warning',condition='BackupRemovalPending'} unless quorate_backup_findings{severity=~'warning',condition='Synced'} unless quorate_backup_findings{severity=~'warning',reason='OlderSnapshotDamaged'})"
+    expr: "max by (namespace, cluster, exported_namespace, exported_cluster, backup_host, reason) ((quorate_backup_findings{severity=~'warning'} unless quorate_backup_findings{severity=~'warning',condition='BackupRemovalPending'} unless quorate_backup_findings{severity=~'warning',condition='Synced'} unless quorate_backup_findings{severity=~'warning',reason='OlderSnapshotDamaged'} unless quorate_backup_findings{severity=~'warning',reason='StandbyStopped'}) * on (namespace, cluster, exported_namespace, exported_cluster, instance) group_left (backup_host) group by (namespace, cluster, exported_namespace, exported_cluster, instance, backup_host) (quorate_backup_host_term) or on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_findings{severity=~'warning'} unless quorate_backup_findings{severity=~'warning',condition='BackupRemovalPending'} unless quorate_backup_findings{severity=~'warning',condition='Synced'} unless quorate_backup_findings{severity=~'warning',reason='OlderSnapshotDamaged'} unless quorate_backup_findings{severity=~'warning',reason='StandbyStopped'}))"
     for: 10m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The backups have a problem: {{ $labels.reason }}."
-      description: "Fix the cause that status.backup.findings names. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}{{ with $labels.backup_host }} on {{ . }}{{ end }}: The backups have a problem: {{ $labels.reason }}."
+      description: "Fix the cause that status.backup.findings names. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#findings"
   - alert: EtcdDrillFailed
-    expr: max by (namespace, cluster, drill) (quorate_drill_failed) == 1
+    expr: max by (namespace, cluster, exported_namespace, exported_cluster, drill) (quorate_drill_failed) == 1
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A scheduled drill missed its objectives, or could not start."
-      description: "Read the cause with quorate describe ed {{ $labels.drill }} -n {{ $labels.namespace }}. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: A scheduled drill missed its objectives, or could not start."
+      description: "Read the cause with quorate describe ed {{ $labels.drill }} -n {{ or $labels.exported_namespace $labels.namespace }}. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#drillfailed"
 - name: quorate-members
   rules:
   - alert: EtcdQuorumLost
-    expr: "max by (namespace, cluster) (etcd_server_has_leader{cluster!=''} or 0 * last_over_time(etcd_server_has_leader{cluster!=''}[1d])) == 0 unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
+    expr: "max by (namespace, cluster, exported_cluster) (etcd_server_has_leader{cluster!=''} or 0 * last_over_time(etcd_server_has_leader{cluster!=''}[1d])) == 0 unless on (namespace, cluster, exported_cluster) (group by (namespace, cluster, exported_cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')) or group by (namespace, cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')))"
     for: 1m
     labels:
       severity: critical
       source: members
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Members have no leader: nothing can be written."
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: Members have no leader: nothing can be written."
       description: "Start a controller: it reports which member is the cause, and the fix."
       runbook_url: docs/emergency/lost-quorum.md
   - alert: EtcdMemberDown
-    expr: "(up{cluster!=''} == 0 and last_over_time(etcd_server_has_leader{cluster!=''}[1d]) or etcd_server_has_leader{cluster!=''} == 0) unless on (namespace, cluster) ALERTS{alertname=~'Etcd(QuorumLost)'} unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
+    expr: "(up{cluster!=''} == 0 and last_over_time(etcd_server_has_leader{cluster!=''}[1d]) or etcd_server_has_leader{cluster!=''} == 0) unless on (namespace, cluster, exported_cluster) (group by (namespace, cluster, exported_cluster) (label_replace(ALERTS{alertname=~'Etcd(QuorumLost)'}, 'namespace', '$1', 'exported_namespace', '(.+)')) or group by (namespace, cluster) (label_replace(ALERTS{alertname=~'Etcd(QuorumLost)'}, 'namespace', '$1', 'exported_namespace', '(.+)'))) unless on (namespace, cluster, exported_cluster) (group by (namespace, cluster, exported_cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')) or group by (namespace, cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')))"
     for: 10m
     labels:
       severity: warning
       source: members
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: {{ $labels.instance }} does not respond, or has no leader."
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: {{ $labels.instance }} does not respond, or has no leader."
       description: "Start a controller: it reports which member is the cause, and the fix."
       runbook_url: "docs/guides/troubleshooting.md#degraded"
   - alert: EtcdSlowLog
-    expr: "histogram_quantile(0.99, sum by (namespace, cluster, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{cluster!=''}[5m]))) > 0.1 unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
+    expr: "histogram_quantile(0.99, sum by (namespace, cluster, exported_cluster, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{cluster!=''}[5m]))) > 0.1 unless on (namespace, cluster, exported_cluster) (group by (namespace, cluster, exported_cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')) or group by (namespace, cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')))"
     for: 10m
     labels:
       severity: warning
       source: members
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: WAL fsync takes {{ $value | humanizeDuration }} on {{ $labels.instance }}."
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: WAL fsync takes {{ $value | humanizeDuration }} on {{ $labels.instance }}."
       description: "Start a controller: it reports which member is the cause, and the fix."
       runbook_url: "docs/guides/troubleshooting.md#slowlog"
   - alert: EtcdSlowCommits
-    expr: "histogram_quantile(0.99, sum by (namespace, cluster, instance, le) (rate(etcd_disk_backend_commit_duration_seconds_bucket{cluster!=''}[5m]))) > 0.25 unless on (namespace, cluster) ALERTS{alertname=~'Etcd(SlowLog)'} unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
+    expr: "histogram_quantile(0.99, sum by (namespace, cluster, exported_cluster, instance, le) (rate(etcd_disk_backend_commit_duration_seconds_bucket{cluster!=''}[5m]))) > 0.25 unless on (namespace, cluster, exported_cluster) (group by (namespace, cluster, exported_cluster) (label_replace(ALERTS{alertname=~'Etcd(SlowLog)'}, 'namespace', '$1', 'exported_namespace', '(.+)')) or group by (namespace, cluster) (label_replace(ALERTS{alertname=~'Etcd(SlowLog)'}, 'namespace', '$1', 'exported_namespace', '(.+)'))) unless on (namespace, cluster, exported_cluster) (group by (namespace, cluster, exported_cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')) or group by (namespace, cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')))"
     for: 10m
     labels:
       severity: warning
       source: members
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: {{ $labels.instance }} takes {{ $value | humanizeDuration }} to commit its database."
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: {{ $labels.instance }} takes {{ $value | humanizeDuration }} to commit its database."
       description: "Start a controller: it reports which member is the cause, and the fix."
       runbook_url: "docs/guides/troubleshooting.md#slowcommits"
   - alert: EtcdSlowNetwork
-    expr: "histogram_quantile(0.99, sum by (namespace, cluster, instance, To, le) (rate(etcd_network_peer_round_trip_time_seconds_bucket{cluster!=''}[5m]))) > 0.15 unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
+    expr: "histogram_quantile(0.99, sum by (namespace, cluster, exported_cluster, instance, To, le) (rate(etcd_network_peer_round_trip_time_seconds_bucket{cluster!=''}[5m]))) > 0.15 unless on (namespace, cluster, exported_cluster) (group by (namespace, cluster, exported_cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')) or group by (namespace, cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')))"
     for: 10m
     labels:
       severity: warning
       source: members
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The round trip from {{ $labels.instance }} to the member {{ $labels.To }} takes {{ $value | humanizeDuration }}."
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: The round trip from {{ $labels.instance }} to the member {{ $labels.To }} takes {{ $value | humanizeDuration }}."
       description: "Start a controller: it reports which member is the cause, and the fix."
       runbook_url: "docs/guides/troubleshooting.md#slownetwork"
   - alert: EtcdLeaderUnstable
-    expr: "max by (namespace, cluster) (increase(etcd_server_leader_changes_seen_total{cluster!=''}[15m])) >= 4 unless on (namespace, cluster) ALERTS{alertname=~'Etcd(Slow.+)'} unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
+    expr: "max by (namespace, cluster, exported_cluster) (increase(etcd_server_leader_changes_seen_total{cluster!=''}[15m])) >= 4 unless on (namespace, cluster, exported_cluster) (group by (namespace, cluster, exported_cluster) (label_replace(ALERTS{alertname=~'Etcd(Slow.+)'}, 'namespace', '$1', 'exported_namespace', '(.+)')) or group by (namespace, cluster) (label_replace(ALERTS{alertname=~'Etcd(Slow.+)'}, 'namespace', '$1', 'exported_namespace', '(.+)'))) unless on (namespace, cluster, exported_cluster) (group by (namespace, cluster, exported_cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')) or group by (namespace, cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')))"
     for: 5m
     labels:
       severity: warning
       source: members
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The leader changed {{ $value | humanize }} times in 15 minutes."
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: The leader changed {{ $value | humanize }} times in 15 minutes."
       description: "Start a controller: it reports which member is the cause, and the fix."
       runbook_url: "docs/guides/troubleshooting.md#leaderunstable"
   - alert: EtcdOverloaded
-    expr: "rate(etcd_server_proposals_failed_total{cluster!=''}[15m]) > 5 unless on (namespace, cluster) ALERTS{alertname=~'Etcd(QuorumLost|LeaderUnstable|Slow.+)'} unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
+    expr: "rate(etcd_server_proposals_failed_total{cluster!=''}[15m]) > 5 unless on (namespace, cluster, exported_cluster) (group by (namespace, cluster, exported_cluster) (label_replace(ALERTS{alertname=~'Etcd(QuorumLost|LeaderUnstable|Slow.+)'}, 'namespace', '$1', 'exported_namespace', '(.+)')) or group by (namespace, cluster) (label_replace(ALERTS{alertname=~'Etcd(QuorumLost|LeaderUnstable|Slow.+)'}, 'namespace', '$1', 'exported_namespace', '(.+)'))) unless on (namespace, cluster, exported_cluster) (group by (namespace, cluster, exported_cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')) or group by (namespace, cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')))"
     for: 15m
     labels:
       severity: warning
       source: members
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: {{ $value | humanize }} proposals fail each second on {{ $labels.instance }}."
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: {{ $value | humanize }} proposals fail each second on {{ $labels.instance }}."
       description: "Start a controller: it reports which member is the cause, and the fix."
       runbook_url: "docs/guides/troubleshooting.md#overloaded"
   - alert: EtcdLargeDatabase
-    expr: "(etcd_mvcc_db_total_size_in_bytes{cluster!=''} / etcd_server_quota_backend_bytes{cluster!=''} > 0.95 or etcd_mvcc_db_total_size_in_bytes{cluster!=''} / etcd_server_quota_backend_bytes{cluster!=''} and delta(etcd_mvcc_db_total_size_in_bytes{cluster!=''}[4h]) > 0.5 * etcd_server_quota_backend_bytes) unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
+    expr: "(etcd_mvcc_db_total_size_in_bytes{cluster!=''} / etcd_server_quota_backend_bytes{cluster!=''} > 0.95 or etcd_mvcc_db_total_size_in_bytes{cluster!=''} / etcd_server_quota_backend_bytes{cluster!=''} and delta(etcd_mvcc_db_total_size_in_bytes{cluster!=''}[4h]) > 0.5 * etcd_server_quota_backend_bytes) unless on (namespace, cluster, exported_cluster) (group by (namespace, cluster, exported_cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')) or group by (namespace, cluster) (label_replace(quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0, 'namespace', '$1', 'exported_namespace', '(.+)')))"
     for: 10m
     labels:
       severity: warning
       source: members
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The database of {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota, and will soon reach it."
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: The database of {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota, and will soon reach it."
       description: "Start a controller: it reports which member is the cause, and the fix."
       runbook_url: "docs/guides/troubleshooting.md#largedatabase"
   - alert: EtcdRequestsFail
-    expr: "sum by (namespace, cluster) (rate(grpc_server_handled_total{cluster!='',grpc_service=~'etcdserverpb.+',grpc_type='unary',grpc_code=~'Unavailable|DeadlineExceeded|ResourceExhausted|Internal|DataLoss|Unknown'}[5m])) / sum by (namespace, cluster) (rate(grpc_server_handled_total{cluster!='',grpc_service=~'etcdserverpb.+',grpc_type='unary'}[5m])) > 0.05 unless on (namespace, cluster) ALERTS{alertname=~'Etcd(QuorumLost|ClusterMixed|Alarm|ControllerRefused|MemberDiffers|Slow.+|LeaderUnstable|Overloaded)'}"
+    expr: "sum by (namespace, cluster, exported_cluster) (rate(grpc_server_handled_total{cluster!='',grpc_service=~'etcdserverpb.+',grpc_type='unary',grpc_code=~'Unavailable|DeadlineExceeded|ResourceExhausted|Internal|DataLoss|Unknown'}[5m])) / sum by (namespace, cluster, exported_cluster) (rate(grpc_server_handled_total{cluster!='',grpc_service=~'etcdserverpb.+',grpc_type='unary'}[5m])) > 0.05 unless on (namespace, cluster, exported_cluster) (group by (namespace, cluster, exported_cluster) (label_replace(ALERTS{alertname=~'Etcd(QuorumLost|ClusterMixed|Alarm|ControllerRefused|MemberDiffers|Slow.+|LeaderUnstable|Overloaded)'}, 'namespace', '$1', 'exported_namespace', '(.+)')) or group by (namespace, cluster) (label_replace(ALERTS{alertname=~'Etcd(QuorumLost|ClusterMixed|Alarm|ControllerRefused|MemberDiffers|Slow.+|LeaderUnstable|Overloaded)'}, 'namespace', '$1', 'exported_namespace', '(.+)')))"
     for: 10m
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: {{ $value | humanizePercentage }} of the clients' requests fail."
-      description: "Check the members' logs for the failing requests and their errors. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: {{ $value | humanizePercentage }} of the clients' requests fail."
+      description: "Check the members' logs for the failing requests and their errors. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#requestsfail"

@@ -109,7 +109,7 @@ spec:
                 default: false
               fenced:
                 type: boolean
-                description: "Confirms that no client can write to a standby's source. Required unless it has handed over. Implies promote."
+                description: "Confirms that no client can write to a standby's source, or to a majority of members that cannot be stopped."
                 default: false
               approved:
                 type: boolean

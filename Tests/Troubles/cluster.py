@@ -42,13 +42,13 @@ def quorum_hung(stage):
 
 
 @trouble(
-    "Quorate", status="False", alert="EtcdQuorumLost", how="nobody reaches the ports for clients", key="Quorate-Unreached")
+    "Available", status="Unknown", alert="EtcdUnobserved", how="nobody reaches the ports for clients", key="Quorate-Unreached")
 def quorum_unreached(stage):
     stage.start(stage.spec())
     stage.write_keys()
     for member in stage.members():
         stage.drop(place(stage, member)["clientPort"])
-    await_condition(stage, "Quorate", "False", 180)
+    await_condition(stage, "Available", "Unknown", 180)
 
 
 @trouble("Degraded", alert="EtcdMemberDown", how="a follower ends, and its disk lets nobody write any more")

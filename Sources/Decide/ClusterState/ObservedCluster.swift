@@ -144,8 +144,11 @@ package struct MemberProbe: Sendable, Hashable {
     package var isRefusal = false
     /// Whether it refuses because etcd's users are on, and the controller is none.
     package var needsUser = false
-    /// Whether it was seen to reach a quorum all the same; see ``MemberReader``.
+    /// Whether a linearizable read through it was confirmed by a quorum. One is tried only if it refuses the controller, or if
+    /// the controller does not reach the leader and a majority.
     package var reachesQuorum = false
+    /// When its WAL was last written, by its host's clock. Read only if it does not respond, and no quorum was seen.
+    package var walModified: Timestamp?
     /// Whether the controller's credentials are at fault. A member without a quorum cannot check a password, so it refuses the
     /// right one too.
     package var rejectsCredentials: Bool { self.needsUser && self.reachesQuorum }

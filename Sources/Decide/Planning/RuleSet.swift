@@ -33,8 +33,10 @@ struct RuleSet: Sendable {
 
     private static let managed = RuleSet(
         availability: ownedMembers + [
+            // A cluster that takes writes needs its backups, however little of it the controller reaches.
+            .backups { $0.takeSnapshotsOutOfReach() },
             // Without quorum etcd takes none of the changes below.
-            .membership { $0.handleQuorumLoss() }
+            .membership { $0.handleQuorumLoss() },
         ],
         changes: [
             // Clients may still write to a cluster that a restore replaced.

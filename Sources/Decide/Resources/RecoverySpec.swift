@@ -86,7 +86,8 @@ package struct RestoreSource: Sendable, Hashable, Fielded {
     package var isEndOfArchive = false
     /// Makes a request differ from an otherwise equal one that has already run.
     package var requestID: String?
-    /// The user's confirmation that a standby's source accepts no more writes. Only an ``EtcdRestore`` has it.
+    /// The user's confirmation that a standby's source, or members that cannot be stopped, accept no more writes.
+    /// Only an ``EtcdRestore`` has it.
     package var isFenced = false
     /// Whether the request is refused unless the cluster is a standby. Only an ``EtcdRestore`` has it.
     package var isPromotion = false

@@ -39,6 +39,13 @@ struct HostedMemberTests {
             [Self.member(on: "a", .present), Self.member(on: "b", .present, isRecorded: true)], member: "b", leftovers: [])
     }
 
+    @Test(
+        "Only a recorded member with data replaces an unrecorded one", arguments: [true, false], [DataState.present, .empty])
+    func replaced(isRecorded: Bool, data: DataState) {
+        let all = [Self.member(on: "a", .present), Self.member(on: "b", data, isRecorded: isRecorded)]
+        #expect(all.map { $0.isReplaced(among: all) } == [isRecorded && data == .present, false])
+    }
+
     @Test("If both responses were lost, one directory is kept")
     func bothLost() {
         self.expect([Self.member(on: "a"), Self.member(on: "b")], member: "a", leftovers: ["b"])

@@ -1,4 +1,5 @@
 import EtcdWire
+import Backups
 import Platform
 import Resources
 import Runtimes
@@ -76,6 +77,9 @@ struct FailingHostTests {
     @Test("A restore whose host stops responding continues on another, under another name")
     func silentDuringRestore() throws {
         var play = Self.play(["a1", "b1", "c1"])
+        play.cluster.spec.backup = BackupSpec.onRequest
+        play.requestSnapshot("first")
+        #expect(play.run { !$0.model.snapshots.isEmpty })
         let former = play.status.clusterID
         var restore = EtcdRestore(metadata: ObjectMeta(name: "r"), spec: EtcdRestoreSpec(clusterRef: "orders"))
         restore.spec.approved = true

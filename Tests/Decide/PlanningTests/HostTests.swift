@@ -111,8 +111,9 @@ struct HostTests {
         for _ in 0..<100 { play.step() }
         #expect(
             play.actions.allSatisfy { !["Restore", "Stop", "Retire", "RemoveMember"].contains($0.name) }, "\(play.actions)")
-        let loss = play.events.last { $0.reason == "QuorumLost" }?.message ?? ""
-        #expect(loss.contains("the data of orders-3 is available; that of orders-1, orders-2 cannot be reached"))
+        let quorate = play.status.conditions[.quorate]
+        #expect(quorate?.status == .unknown && quorate?.message.contains("orders-1, orders-2 may still be serving") == true)
+        #expect(!play.events.contains { $0.reason == "QuorumLost" })
         for host in ["a", "b", "c", "d", "e"] { play.model.cut(host, isCut: false) }
         #expect(play.run { $0.isSettled })
     }

@@ -394,7 +394,7 @@ struct OneTimeRequestTests {
             // While one of them answers, the others are restarted.
             let names = ["orders-1", "orders-2", "orders-3"]
             for name in names { play.model.change(name) { $0.isHung = true } }
-            #expect(play.run { $0.status.phase == .quorumLost })
+            #expect(play.run { $0.status.conditions[.progressing]?.reason == .unreachable })
             Self.plan(&play)
             if isBack {
                 for name in names { play.model.change(name) { $0.isHung = false } }

@@ -78,7 +78,8 @@ struct PlannedDisruptionTests {
             other.model.change(try #require(other.status.leader)) { $0.isHung = true }
             #expect(Self.problems(seconds: 8, &other).contains("Not available"))
         }
-        #expect(Self.problems(seconds: isRestart ? 35 : 100, &play).contains(replicas == 1 ? "No quorum" : "Member down"))
+        let expected = replicas == 1 ? "Cannot be observed" : "Member down"
+        #expect(Self.problems(seconds: isRestart ? 35 : 100, &play).contains(expected))
     }
 
     @Test("The start of a member that crashed is not planned")

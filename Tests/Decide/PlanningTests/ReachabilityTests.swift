@@ -36,7 +36,7 @@ struct ReachabilityTests {
         return play
     }
 
-    @Test("Calls to all members that take too long are no lost quorum, and a silence that lasts is, after three seconds")
+    @Test("Calls to all members that take too long change nothing, and after three seconds the quorum is unknown")
     func silentQuorum() {
         var play = Play(replicas: 3)
         #expect(play.run { $0.isSettled })
@@ -51,9 +51,9 @@ struct ReachabilityTests {
 
         for name in names { play.model.change(name) { $0.isHung = true } }
         let start = play.now
-        #expect(play.run { Self.condition("Quorate", $0.status)?.status == .false })
+        #expect(play.run { Self.condition("Quorate", $0.status)?.status == .unknown })
         #expect(play.now - start >= .seconds(3) && play.now - start <= .seconds(5))
-        #expect(Self.condition("Available", play.status)?.status == .false)
+        #expect(Self.condition("Available", play.status)?.status == .unknown)
     }
 
     @Test("An archive failure is blamed on a host only if the WAL there is unreachable", arguments: [5, 113], [false, true])

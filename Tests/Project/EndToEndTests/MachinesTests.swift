@@ -63,7 +63,7 @@ extension EndToEnd {
                 await writer.write(0..<300)
                 let away = former.status.members.suffix(2).map(\.host)
                 for host in away { try site.machines.cut(host) }
-                _ = try await site.awaits("quorum is lost") { $0.condition("Quorate")?.status == .false }
+                _ = try await site.awaits("quorum is unknown") { $0.condition("Quorate")?.status == .unknown }
                 // It waits for the cluster to grow, for which there are too few machines.
                 async let asked = site.run(on: "c", ["restore", "orders", "--approve"], timeout: .seconds(180))
                 let restored = try await site.awaits("the cluster is restored") { cluster in
@@ -96,7 +96,7 @@ extension EndToEnd {
                 let former = try await site.awaitsSettled(3)
                 let away = former.status.members.suffix(2)
                 for member in away { try site.machines.cut(member.host) }
-                _ = try await site.awaits("quorum is lost") { $0.condition("Quorate")?.status == .false }
+                _ = try await site.awaits("quorum is unknown") { $0.condition("Quorate")?.status == .unknown }
                 // It waits for the cluster to grow, and ends with the controller.
                 async let asked = try? site.run(on: "c", ["restore", "orders", "--approve"], timeout: .seconds(180))
                 let restored = try await site.awaits("the cluster is restored") { cluster in

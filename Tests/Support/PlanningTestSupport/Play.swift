@@ -32,6 +32,9 @@ struct Play {
     var lostUID: String?
     /// Members that require a login, and reach no quorum to check it.
     var withoutLogin: Set<String> = []
+    /// Hosts, and members' client ports, that only the controller cannot reach.
+    var hiddenHosts: Set<String> = []
+    var hiddenClientPorts: Set<String> = []
     var actions: [Action] = []
     var events: [PendingEvent] = []
     /// The time zones that the machine knows.
@@ -65,6 +68,7 @@ struct Play {
 
     var input: DecisionInput {
         var observed = self.model.observe(self.cluster)
+        self.hide(in: &observed)
         observed.archives.isCurrent = self.isArchiveListed
         observed.snapshots?.damaged = self.damagedFiles
         observed.comparison = self.comparison
@@ -91,6 +95,27 @@ struct Play {
         return DecisionInput(
             cluster: self.cluster, requests: self.requests, observed: observed, memory: self.memory, jobs: jobs, now: self.now,
             zones: self.zones)
+    }
+
+    /// Takes out what the controller cannot reach, and adds the evidence that its observer then looks for.
+    private func hide(in observed: inout ObservedCluster) {
+        guard !self.hiddenHosts.isEmpty || !self.hiddenClientPorts.isEmpty else { return }
+        for index in observed.hosts.indices where self.hiddenHosts.contains(observed.hosts[index].name) {
+            observed.hosts[index].isReady = false
+        }
+        for index in observed.processes.indices where self.hiddenHosts.contains(observed.processes[index].place.host ?? "") {
+            observed.processes[index].isUnreachable = true
+        }
+        for (index, probe) in observed.probes.enumerated() {
+            let isUnreachable = observed.processes.contains { $0.place.name == probe.name && $0.isUnreachable }
+            guard let status = probe.status, isUnreachable || self.hiddenClientPorts.contains(probe.name) else { continue }
+            observed.probes[index] = MemberProbe(name: probe.name, status: nil, failure: "deadline exceeded")
+            if !isUnreachable { observed.probes[index].walModified = Timestamp(seconds: Int64(status.raftIndex)) }
+            if status.leader == status.header.memberID { observed.membership = nil }
+        }
+        let following = observed.probes.indices.filter { (observed.probes[$0].status?.leader ?? 0) != 0 }
+        guard observed.membership == nil || following.count <= self.voters.count / 2 else { return }
+        for index in following { observed.probes[index].reachesQuorum = true }
     }
 
     /// Each look sees a new one.

@@ -2604,12 +2604,12 @@ spec:
                         type: array
                         items:
                           type: string
-                        description: "On the writer: the hosts that are ready to take over."
+                        description: The hosts that are ready to take over.
                       stoppedHosts:
                         type: array
                         items:
                           type: string
-                        description: "On the writer: the hosts that no longer report that. Each is listed for a week."
+                        description: The hosts that cannot take over. One that is absent is listed for a week.
                     description: For an external cluster, which of its controllers writes the backups.
                   policy:
                     type: object
@@ -3942,7 +3942,7 @@ spec:
                 default: false
               fenced:
                 type: boolean
-                description: "Confirms that no client can write to a standby's source. Required unless it has handed over. Implies promote."
+                description: "Confirms that no client can write to a standby's source, or to a majority of members that cannot be stopped."
                 default: false
               approved:
                 type: boolean

@@ -26,6 +26,12 @@ struct HostedMember: Hashable {
         return rank(left) < rank(right)
     }
 
+    /// Whether it is an earlier member of the name that its host has kept while the controller's records were lost. The recorded
+    /// member has replaced it.
+    func isReplaced(among all: [HostedMember]) -> Bool {
+        self.isUsed && !self.isRecorded && all.contains { $0.name == self.name && $0.isRecorded && $0.isUsed }
+    }
+
     /// - Returns: One member for each name, sorted by name; and those of the other directories that were never used.
     static func resolve(_ all: [HostedMember]) -> (members: [MemberProcess], leftovers: [HostedMember]) {
         let groups = Dictionary(grouping: all.sorted(by: Self.precedes), by: \.name).sorted { $0.key < $1.key }

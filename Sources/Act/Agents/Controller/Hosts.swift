@@ -159,10 +159,16 @@ package final class Hosts: Runtime {
         }
         let (members, leftovers) = HostedMember.resolve(all)
         for machine in responded where acts {
-            let own = all.filter { $0.host == machine && !leftovers.contains($0) }
+            let own = all.filter { $0.host == machine && !leftovers.contains($0) && !$0.isReplaced(among: all) }
             await self.remember(own.map(\.process), of: cluster, on: machine)
         }
         for leftover in leftovers where acts && !leftover.process.isUnreachable { await self.moveAside(leftover, of: cluster) }
+        for member in all where acts && member.process.pid != nil && member.isReplaced(among: all) {
+            self.log.warning(
+                "\(member.name) is on another host, so the earlier member of that name on \(member.host) is stopped")
+            // After a failure, the next listing finds it again.
+            try? await self.link(to: member.host).stop(member.name, of: cluster, grace: .seconds(1))
+        }
         return members
     }
 

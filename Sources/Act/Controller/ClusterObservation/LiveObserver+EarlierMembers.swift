@@ -49,10 +49,8 @@ private enum RetainedLogs {
     static func read(_ directory: String, on disk: any Disk) async -> RetainedLog? {
         await Self.thread.run { () -> RetainedLog? in
             let log = "\(directory)/member/wal"
-            guard let name = (try? disk.list(log))?.filter({ $0.hasSuffix(".wal") }).max(),
-                let info = try? disk.stat("\(log)/\(name)")
-            else { return nil }
-            let key = Key(path: "\(log)/\(name)", info: info)
+            guard let (path, info) = LiveObserver.newestSegment(ofData: directory, on: disk) else { return nil }
+            let key = Key(path: path, info: info)
             if let found = Self.known.withLock({ $0[key] }) { return found }
             guard let id = LogIdentity.clusterID(ofData: directory, disk), let last = LogIdentity.lastIndex(ofLog: log, disk)
             else { return nil }

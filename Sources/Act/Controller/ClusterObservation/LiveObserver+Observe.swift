@@ -87,7 +87,9 @@ extension LiveObserver {
         observed.probes = await self.probe(observed.processes.filter { $0.pid != nil }, of: cluster, observed.authorities)
         let leader = Self.leader(observed, of: cluster.expectedClusterID(observed.probes))
         observed.membership = await self.membership(of: observed, leader)
-        observed.alarms = await self.alarms(of: observed, leader)
+        await self.addQuorumEvidence(of: cluster, leader, &observed)
+        let witness = observed.probes.first { $0.reachesQuorum && $0.status != nil }?.name
+        observed.alarms = await self.alarms(of: observed, leader ?? witness)
         observed.userRefusal = await self.userRefusal(of: observed, leader)
         observed.isAuthEnabled = await self.isAuthEnabled(of: cluster, observed, leader)
         if let adoption, cluster.adoptee != nil { observed.adopted = await self.look(at: adoption, of: cluster, observed) }
@@ -99,7 +101,8 @@ extension LiveObserver {
         return observed
     }
 
-    /// Prefers the WAL of the leader, which is the first to know what is committed. Nil if no member has a WAL.
+    /// Prefers the WAL of the leader, which is the first to know what is committed, unless its host is unreachable. Nil if no
+    /// member has a WAL.
     private func memberWAL(of cluster: EtcdCluster, _ observed: ObservedCluster, _ observedAt: Timestamp) async -> MemberWAL? {
         if let hibernation = cluster.status.hibernation, let index = hibernation.raftIndex,
             let stopped = observed.processes.first(where: { $0.place.name == hibernation.member && $0.pid == nil })
@@ -112,12 +115,26 @@ extension LiveObserver {
         // Only a member with a process has a WAL that can be read.
         let running = observed.members.compactMap(\.process).filter { $0.pid != nil && $0.data == .present }
         let stopped = running.isEmpty ? self.unflushedMember(of: cluster, observed) : nil
-        guard let member = running.first(where: { $0.place.name == leader }) ?? running.first ?? stopped?.process else {
-            return nil
+        let readable = running.filter { !$0.isUnreachable }
+        let probes = observed.probes.filter { probe in
+            probe.status != nil && readable.contains { $0.place.name == probe.name }
         }
-        let isLeader = member.place.name == leader
-        var said = observed.probes.first { isLeader && $0.name == leader }?.status
-        if leader == nil, let other = observed.adopted?.leader { said = await self.follower(member.place, of: other) }
+        let best =
+            probes.first { $0.name == leader } ?? probes.first(where: \.reachesQuorum)
+            ?? probes.first { $0.status?.leader != 0 } ?? probes.first
+        guard
+            let member = readable.first(where: { $0.place.name == best?.name }) ?? readable.first ?? running.first
+                ?? stopped?.process
+        else { return nil }
+        let probe = observed.probes.first { $0.name == member.place.name }
+        var said = member.place.name == leader ? probe?.status : nil
+        if said == nil, probe?.reachesQuorum == true, var status = probe?.status {
+            // It has applied all that was committed when its read began.
+            status.raftIndex = status.raftAppliedIndex
+            said = status
+        } else if said == nil, let other = observed.member(named: leader)?.status ?? observed.adopted?.leader {
+            said = await self.follower(member.place, of: other)
+        }
         var wal = MemberWAL(dataDirectory: member.place.dataDirectory, clientURL: member.place.clientURL)
         // Every member has the same WAL, but the watch stream of one whose data differs would contradict it.
         let differing = Set(cluster.status.members.filter(\.hasDifferentData).map(\.name))
@@ -145,7 +162,7 @@ extension LiveObserver {
         return nil
     }
 
-    /// What a member says of its log under a leader that is none of ours; nil while it lacks something that the leader had
+    /// What a member says of its log under a leader whose WAL cannot be read; nil while it lacks something that the leader had
     /// committed. It is asked after the leader: what it has then is all that was committed when the look began.
     func follower(_ place: MemberLocation, of leader: StatusResponse) async -> StatusResponse? {
         let status = try? await self.connect([place.clientURL], timeout: Self.probeTimeout).status()
@@ -214,9 +231,10 @@ extension LiveObserver {
         return ObservedMembership(clusterID: list.header.clusterID, members: list.members.sorted { $0.id < $1.id })
     }
 
-    /// The alarms from the leader. It is asked only when a member reports an alarm, since each request is an entry of the log.
-    private func alarms(of observed: ObservedCluster, _ leader: String?) async -> [AlarmMember]? {
-        guard let member = observed.member(named: leader) else { return nil }
+    /// The alarms from a member that reaches a quorum. It is asked only when a member reports an alarm, since each request is an
+    /// entry of the log.
+    private func alarms(of observed: ObservedCluster, _ name: String?) async -> [AlarmMember]? {
+        guard let member = observed.member(named: name) else { return nil }
         guard observed.probes.contains(where: { $0.status?.reportsAlarm == true }) else { return [] }
         let connection = self.connect([member.endpoint], timeout: Self.probeTimeout)
         return try? await connection.alarms()

@@ -183,6 +183,12 @@ struct MemberReader: Sendable {
         return probe
     }
 
+    /// The member's status once a quorum has confirmed a read through it; nil if none does.
+    func statusAfterLinearizableRead() async -> StatusResponse? {
+        guard await Self.readFailure(over: self.connection) == nil else { return nil }
+        return try? await self.status()
+    }
+
     /// The error of a linearizable read, or nil if it succeeds.
     private static func readFailure(over connection: any EtcdConnection) async -> EtcdError? {
         do {

@@ -4,8 +4,10 @@ package import Platform
 /// was set, a machine that slept, and another controller's term add nothing.
 package struct Absences: Sendable, Hashable {
     package var observedAt: Timestamp?
-    /// How long quorum has been lost; nil while there is quorum.
+    /// How long no quorum has been seen; nil while the cluster serves.
     package private(set) var quorum: Duration?
+    /// How long the controller has not reached both the leader and a majority, even if the cluster serves.
+    package private(set) var majority: Duration?
     /// How long each member has been unhealthy, by name.
     package private(set) var unhealthy: [String: Duration] = [:]
     /// Members that do not answer, by name.
@@ -19,9 +21,12 @@ package struct Absences: Sendable, Hashable {
     package static let timeout = Duration.seconds(3)
 
     package struct Silence: Sendable, Hashable {
-        /// Since the member last answered, or since it was first started after that.
+        /// Since the member last responded or wrote to its WAL, or since it was first started after that.
         package var duration = Duration.zero
         package var isAfterStart = false
+        /// Whether ``duration`` counts from a write to its WAL.
+        package var hasWritten = false
+        var walModified: Timestamp?
     }
 
     /// Starts from what the status says. A plan has no observations of its own to count.
@@ -46,6 +51,7 @@ package struct Absences: Sendable, Hashable {
         let step = min(max(now - last, .zero), Self.longestStep)
         let before = self
         self.quorum = nil
+        self.majority = nil
         self.unhealthy = [:]
         self.silent = [:]
         self.unreachable = [:]
@@ -53,6 +59,7 @@ package struct Absences: Sendable, Hashable {
         for member in unreachable { self.unreachable[member] = before.unreachable[member].map { $0 + step } ?? .zero }
         guard let view else { return }
         if !view.isServing { self.quorum = before.quorum.map { $0 + step } ?? .zero }
+        if !view.isQuorate { self.majority = before.majority.map { $0 + step } ?? .zero }
         for member in view.members where member.name != busy {
             if member.isLoginUnavailable {
                 self.withoutLogin[member.name] = before.withoutLogin[member.name].map { $0 + step } ?? .zero
@@ -65,14 +72,26 @@ package struct Absences: Sendable, Hashable {
             let counted = view.isQuorate && member.entry != nil ? step : .zero
             if !member.isHealthy { self.unhealthy[member.name] = before.unhealthy[member.name].map { $0 + counted } ?? .zero }
             guard member.response == nil, member.refusal == nil else { continue }
-            var silence = before.silent[member.name].map {
-                Silence(duration: $0.duration + step, isAfterStart: $0.isAfterStart)
-            }
+            var silence = before.silent[member.name] ?? Silence()
+            if before.silent[member.name] != nil { silence.duration += step }
             // It was started since the last observation, and has not answered. One that keeps ending counts as started once.
-            if silence?.isAfterStart != true, let start = restarts[member.name], start.last > last {
+            if !silence.isAfterStart, let start = restarts[member.name], start.last > last {
                 silence = Silence(isAfterStart: true)
             }
-            self.silent[member.name] = silence ?? Silence()
+            // Every start touches the WAL.
+            if let modified = member.walModified, restarts[member.name]?.keepsExiting(at: now) != true {
+                if silence.walModified.map({ $0 != modified }) == true {
+                    silence.duration = .zero
+                    silence.hasWritten = true
+                }
+                silence.walModified = modified
+            }
+            self.silent[member.name] = silence
         }
     }
+}
+
+extension ClusterMemory.Attempt {
+    /// For a member's starts: whether it runs, if at all, only because it has just been started once more.
+    package func keepsExiting(at now: Timestamp) -> Bool { self.count >= 3 && now - self.last < .seconds(60) }
 }

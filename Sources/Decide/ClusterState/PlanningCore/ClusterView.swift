@@ -31,8 +31,10 @@ package final class MemberView: Hashable {
     /// Nil when it did not answer.
     package private(set) var response: StatusResponse?
     package let refusal: MemberRefusal?
-    /// Whether it refuses the controller, and was seen to reach a quorum.
+    /// See ``MemberProbe/reachesQuorum``.
     package let reachesQuorum: Bool
+    /// See ``MemberProbe/walModified``.
+    let walModified: Timestamp?
     /// Its part of the last status.
     package let previous: MemberStatus?
     /// Whether it is a member of an adopted cluster that is to leave: it has no process of ours.
@@ -48,7 +50,7 @@ package final class MemberView: Hashable {
 
     fileprivate init(
         name: String, process: MemberProcess? = nil, entry: Member?, response: StatusResponse?, refusal: MemberRefusal? = nil,
-        reachesQuorum: Bool = false, previous: MemberStatus?, externalEndpoint: String? = nil
+        reachesQuorum: Bool = false, walModified: Timestamp? = nil, previous: MemberStatus?, externalEndpoint: String? = nil
     ) {
         self.name = name
         self.process = process
@@ -56,6 +58,7 @@ package final class MemberView: Hashable {
         self.response = response
         self.refusal = refusal
         self.reachesQuorum = reachesQuorum
+        self.walModified = walModified
         self.previous = previous
         self.externalEndpoint = externalEndpoint
         self.isRunning = process?.pid != nil
@@ -153,7 +156,8 @@ package final class ClusterView {
                 MemberView(
                     name: place.name, process: process, entry: entry, response: response,
                     refusal: isStranger ? .stranger(ClusterView.foreignClusterMessage(probe, place)) : probe?.refusal,
-                    reachesQuorum: probe?.reachesQuorum ?? false, previous: known))
+                    reachesQuorum: !isStranger && probe?.reachesQuorum == true, walModified: probe?.walModified,
+                    previous: known))
         }
         if let membership = observed.membership {
             let placed = Set(members.compactMap { $0.entry?.id })
@@ -233,8 +237,10 @@ package final class ClusterView {
         return following.count >= ClusterView.quorum(of: voters.count)
     }()
 
-    /// Whether there is a quorum, be it one that tells the controller nothing.
+    /// Whether there is a quorum, even one that refuses the controller or is partly out of its reach.
     package var isServing: Bool { self.isQuorate || self.voters.contains { $0.reachesQuorum } }
+    /// Whether a voter that accepts the controller reaches a quorum, while the controller lacks the leader or a majority.
+    package var isServingOutOfReach: Bool { !self.isQuorate && self.voters.contains { $0.reachesQuorum && $0.response != nil } }
     /// Whether no member's process has TLS settings.
     package private(set) lazy var isPlaintext: Bool = self.members.allSatisfy { $0.process?.security == nil }
     private(set) lazy var reportedDiffering: [MemberView] = self.voters.filter { $0.wasDiffering }

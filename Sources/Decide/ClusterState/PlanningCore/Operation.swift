@@ -119,6 +119,9 @@ package struct Restoration: Hashable {
     package var replacedClusterID: String?
     /// If this restore replaced an unfinished one: the label under which that one moved the old data aside.
     package var inheritedLabel: String?
+    /// The voters of the replaced cluster, while it has yet to be made sure that they cannot go on serving. Empty if they were
+    /// stopped on purpose, or the user has confirmed a fence.
+    package var oldVoters: [String] = []
     /// Whether the members that it stops were made by that unfinished restore, and so hold none of the old data.
     package var discardsMembers = false
     /// What the ``RestoreHistory`` gains when it succeeds; nil after a quorum loss, and for what earlier versions began.
@@ -231,6 +234,7 @@ extension Restoration {
         self.omitted = lines("omitted")
         self.replacedClusterID = details["replacedCluster"]
         self.inheritedLabel = details["movedAsideAs"]
+        self.oldVoters = lines("oldVoters")
         self.discardsMembers = details["discardsMembers"] == "true"
         self.fingerprint = details["fingerprint"]
         self.predecessorUID = details["predecessorUID"]
@@ -267,6 +271,7 @@ extension Restoration {
         if !self.omitted.isEmpty { details["omitted"] = self.omitted.joined(separator: "\n") }
         details["replacedCluster"] = self.replacedClusterID
         details["movedAsideAs"] = self.inheritedLabel
+        if !self.oldVoters.isEmpty { details["oldVoters"] = self.oldVoters.joined(separator: "\n") }
         if self.discardsMembers { details["discardsMembers"] = "true" }
         details["fingerprint"] = self.fingerprint
         details["predecessorUID"] = self.predecessorUID

@@ -22,6 +22,11 @@ extension Conditions {
             return self.make(.progressing, .false, "Paused", "\(wanted) \(remedy)")
         }
         if self.status.phase == .quorumLost { return self.make(.progressing, .false, .quorumLost, self.outageCause) }
+        if operation?.type != .restore, self.builder.isQuorumOverdue, self.status.clusterID != nil,
+            self.builder.mode.runsMembers, self.builder.withheld == nil, self.builder.quorum == .unknown
+        {
+            return self.make(.progressing, .false, .unreachable, self.outageCause)
+        }
         if self.builder.restoration?.failure != nil { return self.make(.progressing, .false, "RestoreFailed", wanted) }
         let blocked = self.status.blocked.filter(Self.concernsMembers)
         if let first = blocked.first(where: { !$0.goesOnByItself }) {

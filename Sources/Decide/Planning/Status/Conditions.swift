@@ -69,6 +69,7 @@ final class Conditions {
         if let member = self.builder.memberHoldingUpQuorum {
             return self.make(.available, .false, ConditionReason(member.disruption.rawValue), self.outageCause)
         }
+        if let unknown = self.unobserved(.available) { return unknown }
         if let failure = self.failure {
             return self.make(.available, .false, ConditionReason(failure.reason.rawValue), failure.message)
         }
@@ -81,6 +82,14 @@ final class Conditions {
     func kept(_ type: ConditionKind) -> Condition? {
         guard self.builder.isLossPassing else { return nil }
         return self.builder.cluster.status.conditions.first { $0.type == type.rawValue && $0.status == .true }
+    }
+
+    /// What is said of a quorum that has been neither seen nor ruled out.
+    private func unobserved(_ type: ConditionKind) -> Condition? {
+        guard self.status.clusterID != nil, self.status.operation?.type != .restore, self.builder.quorum == .unknown else {
+            return nil
+        }
+        return self.make(type, .unknown, .unreachable, self.outageCause)
     }
 
     /// The failure that stands in the way now, if any. One that occurred once or twice is an event and a blocked action, but no
@@ -122,6 +131,10 @@ final class Conditions {
 
     func quorate() -> Condition {
         if self.isBlind { return self.make(.quorate, .unknown, "RuntimeUnreadable", self.outageCause) }
+        if self.view.isServingOutOfReach {
+            return self.make(
+                .quorate, .true, "Quorate", "A linearizable read succeeded, but the controller lacks the leader or a majority.")
+        }
         if self.view.isServing {
             let following = self.view.voters.count(where: \.isHealthy)
             return self.make(.quorate, .true, "Quorate", "\(following) of \(self.view.voters.count) voters follow the leader.")
@@ -135,7 +148,7 @@ final class Conditions {
         if self.status.clusterID == nil, self.status.phase != .quorumLost {
             return self.make(.quorate, .false, .creating, "The cluster is being created.")
         }
-        return self.make(.quorate, .false, .quorumLost, self.outageCause)
+        return self.unobserved(.quorate) ?? self.make(.quorate, .false, .quorumLost, self.outageCause)
     }
 
     /// The most severe of the findings that belong to a condition; nil if it has none.

@@ -97,7 +97,8 @@ extension DecisionBuilder {
         if self.operation?.type == .restore { return .recovering }
         if let step = status.hibernation?.step { return step == .stopping || step == .archiving ? .hibernating : .hibernated }
         if status.standby != nil { return .standby }
-        let isLost = self.status.phase == .quorumLost && self.withheld == nil
+        let isLost =
+            self.status.phase == .quorumLost && self.withheld == nil && (!self.mode.runsMembers || self.quorum == .absent)
         if status.clusterID == nil { return isLost ? .quorumLost : self.mode.runsMembers ? .creating : .pending }
         if !self.view.isServing { return isLost ? .quorumLost : .degraded }
         if self.input.observed.alarms?.contains(where: { $0.alarm == .noSpace }) ?? false { return .noSpace }

@@ -46,7 +46,7 @@ extension EtcdRestoreSpec: Fielded {
             isOmitted: !self.source.isPromotion)
         list.field(
             "fenced", &self.source.isFenced, .bool,
-            "Confirms that no client can write to a standby's source. Required unless it has handed over. Implies promote.",
+            "Confirms that no client can write to a standby's source, or to a majority of members that cannot be stopped.",
             isOmitted: !self.source.isFenced)
         list.field("approved", &self.approved, .bool, "Nothing is restored until this is true.")
         list.field("expires", &self.expires, .timestamp, expiryNote)

@@ -26,9 +26,12 @@ struct Restore: ControllerCommand {
             With --prefix, only deleted keys are restored, into the running cluster. Nothing is stopped, and later writes are \
             not touched.
 
-            On a standby cluster, any restore is a promotion. --promote and --fenced are refused on other clusters, so a \
-            command at the wrong site rolls nothing back. With --fenced, the standby's replica is promoted even if the \
-            source's store is lost.
+            If a majority of the members cannot be stopped and may still serve, a restore to a target or from a source needs \
+            --fenced, or the approval of a plan that names them.
+
+            On a standby cluster, any restore is a promotion. --promote is refused on other clusters, and so is a needless \
+            --fenced, so a command at the wrong site rolls nothing back. With --fenced, the standby's replica is promoted even \
+            if the source's store is lost.
 
             To restore without a controller, use `quorate restore-files`.
 
@@ -73,7 +76,7 @@ struct Restore: ControllerCommand {
     @Flag(name: .long, help: "Promote a standby. It is refused on any other cluster.")
     var promote = false
 
-    @Flag(name: .long, help: "To promote a standby whose source has not handed over: confirm that no client can write to it.")
+    @Flag(name: .long, help: "Confirm that no client can write to a standby's source, or to members that cannot be stopped.")
     var fenced = false
 
     @Flag(name: .approveOrYes, help: "Run the restore.")

@@ -142,7 +142,7 @@ struct AccessTests {
         for _ in 0..<100 { play.step() }
         play.withoutLogin = ["orders-1"]
         play.step()
-        #expect(play.status.phase == .quorumLost && play.actions.isEmpty, "\(play.actionNames)")
+        #expect(Self.condition("Quorate", play)?.status == .unknown && play.actions.isEmpty, "\(play.actionNames)")
         #expect(play.run { $0.actionNames == ["Restart"] })
     }
 

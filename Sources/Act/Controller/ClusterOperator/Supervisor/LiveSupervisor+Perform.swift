@@ -6,6 +6,7 @@ internal import Recovery
 internal import Resources
 internal import Runtimes
 internal import StateStore
+internal import Synchronization
 internal import Workers
 
 extension LiveSupervisor {

@@ -77,7 +77,11 @@ extension BackupRules {
                 observed.probes.compactMap { $0.status?.raftIndex }.max() ?? self.status.hibernation?.raftIndex
             }
         guard let commit else { return nil }
-        guard commit > archive.position.index else { return ArchiveLag(revisions: 0, seconds: 0) }
+        guard commit > archive.position.index else {
+            // A member without a leader does not know what the others have committed.
+            let isLatest = self.view.isServing || self.isLossPassing || self.status.hibernation != nil
+            return isLatest || observed.external != nil ? ArchiveLag(revisions: 0, seconds: 0) : nil
+        }
         // After a restart, only the status knows until when the archive was complete.
         let known = archive.completeUntil ?? self.cluster.status.backup.recoveryWindow?.latest
         let age = self.now - (archive.lacksSince ?? known ?? archive.openedAt)

@@ -55,7 +55,7 @@ extension BackupRules {
         let standardEnd = snapshot.standardEnd.map { $0 + self.cluster.status.allowance.transfer }
         if let end = snapshot.chosenEnd ?? standardEnd, end <= self.now {
             let obstacle = self.cluster.status.blocked.first { $0.action == "Snapshot \(name)" }?.reason
-            let why = (obstacle ?? (self.view.isQuorate ? nil : "no quorum")).map { " (\($0))" } ?? ""
+            let why = (obstacle ?? (self.view.isServing ? nil : "no quorum")).map { " (\($0))" } ?? ""
             return (.expired, "The request expired at \(end) before it started\(why). No snapshot was taken; \(again).")
         }
         if self.status.isDormant, !snapshot.isScheduled {
@@ -73,10 +73,10 @@ extension BackupRules {
         for request in self.openSnapshots {
             let obstacle = self.blocked.first { $0.action == "Snapshot \(request.metadata.name)" }?.reason
             let standby = self.status.isPassive ? "waiting to see whether the writer of the backups is still running" : nil
-            let isWithoutQuorum = !self.view.isQuorate && self.status.clusterID != nil
+            let isWithoutQuorum = !self.view.isServing && self.status.clusterID != nil
             let isUnreachable = !self.mode.runsMembers && isWithoutQuorum && self.view.voters.allSatisfy { $0.response == nil }
             let unreachable = "no member responds. An etcd that was restarted without a quorum serves nothing until it has one"
-            let isStarting = !self.view.isQuorate && self.mode.runsMembers
+            let isStarting = !self.view.isServing && self.mode.runsMembers
             let starting = isStarting ? "waiting for the cluster to start: its condition Ready has the cause" : nil
             if let cause = isUnreachable
                 ? unreachable : obstacle ?? standby ?? (isWithoutQuorum ? "waiting for the cluster to have a quorum" : starting)

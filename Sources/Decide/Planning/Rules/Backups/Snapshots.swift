@@ -14,6 +14,12 @@ extension BackupRules {
         self.lacksBase ? nil : self.takeWantedSnapshots()
     }
 
+    /// Takes snapshots from a member that reaches the quorum, while the controller itself does not.
+    mutating func takeSnapshotsOutOfReach() -> RuleResult? {
+        let isLasting = (self.memory.absences.majority ?? .zero) >= Absences.timeout
+        return self.view.isServingOutOfReach && isLasting ? self.takeWantedSnapshots() : nil
+    }
+
     /// Takes the snapshots that were asked for, and asks for those that are due.
     private mutating func takeWantedSnapshots() -> RuleResult? {
         if let result = self.takeFallbackSnapshot() { return result }
@@ -191,7 +197,7 @@ extension BackupRules {
             && self.status.backup.nextScheduledTime.map { $0 > self.now } == true
         guard var due = self.dueRun(schedule, rules, after: self.status.backup.lastScheduledTime) else { return nil }
         if isEdited { due.missed = 0 }
-        guard self.view.isQuorate else { return nil }
+        guard self.view.isServing else { return nil }
         self.state.backup.missedRuns += due.missed
         self.state.backup.lastScheduledTime = due.time
         var snapshot = EtcdSnapshot(

@@ -72,7 +72,7 @@ extension MembershipRules {
     /// - Parameter isRestore: Unlike a start, a restore also waits while the other site's store is unreadable.
     /// - Returns: Nil if the cluster may return.
     mutating func yieldToOtherSite(isRestore: Bool) -> RuleResult? {
-        guard self.spec.standby != nil, !self.view.isQuorate, !self.input.isPlan else { return nil }
+        guard self.spec.standby != nil, !self.view.isServing, !self.input.isPlan else { return nil }
         let action = isRestore ? "Restore" : "Start"
         let why = "Nothing is started or restored automatically while the other site may be active."
         let override = "or, if you know that the other site does not run, spec.standby is removed"

@@ -173,7 +173,7 @@ extension RuleContext {
             guard let process = member.process, process.data == .present, let ending = process.ending else { return false }
             return ending.how == nil && ending.ranFor == nil
         }
-        guard self.spec.backup != nil, hasBooted, !self.view.isQuorate, !self.status.isDormant else { return nil }
+        guard self.spec.backup != nil, hasBooted, !self.view.isServing, !self.status.isDormant else { return nil }
         let listing = self.input.observed.snapshots
         switch listing?.conflict {
         case .superseded?, .laterTerm?:

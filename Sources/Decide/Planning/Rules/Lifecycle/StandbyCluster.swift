@@ -56,7 +56,7 @@ extension RestoreRules {
     mutating func allowsPromotion(by restore: EtcdRestore) -> Bool {
         let (name, source) = (restore.metadata.name, restore.spec.source)
         guard self.status.standby != nil else {
-            guard source.isPromotion || source.isFenced else { return true }
+            guard source.isPromotion || source.isFenced && !self.canBeFenced else { return true }
             self.refuse(
                 restore, reason: "NotAStandby",
                 "Nothing was restored: \(self.name) is not a standby here, so there is nothing to promote. Make this request "

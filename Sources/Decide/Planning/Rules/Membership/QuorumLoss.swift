@@ -9,9 +9,10 @@ extension MembershipRules {
     /// by an earlier rule.
     mutating func handleQuorumLoss() -> RuleResult? {
         guard !self.view.isQuorate else { return nil }
+        guard !self.view.isServing else { return self.awaitMajority() }
         let since = self.lostSince
         let survivors = self.survivors
-        let certain = survivors.count + self.unknown < ClusterView.quorum(of: max(1, self.view.voters.count))
+        let certain = !self.isMajority { $0.process?.data == .present || $0.isUnreachable && $0.process?.data == .empty }
         let duration = self.memory.absences.quorum ?? .zero
         let overdue = duration >= self.spec.recovery.quorumLossWaitFor
         guard certain || overdue else {
@@ -21,6 +22,7 @@ extension MembershipRules {
                     + "\(self.spec.recovery.quorumLossWaitFor.components.seconds) s (spec.recovery.quorumLoss.waitFor)."
                     + (hung.isEmpty ? "" : " After that, the controller may restart the unresponsive members: \(hung)."))
         }
+        guard self.quorum == .absent else { return self.awaitEvidence(survivors, isOverdue: overdue) }
         if self.status.phase != .quorumLost {
             self.event("QuorumLost", self.lossMessage(survivors, certain: certain), .warning)
         }
@@ -59,6 +61,32 @@ extension MembershipRules {
         return self.wait(self.lossMessage(survivors, certain: certain), for: .seconds(1))
     }
 
+    /// Waits while the cluster serves, and its leader or a majority is out of the controller's reach.
+    private mutating func awaitMajority() -> RuleResult {
+        let silent = self.view.voters.filter { $0.response == nil }.map(\.name).joined(separator: ", ")
+        let reason = silent.isEmpty ? "the leader does not respond in time" : "the controller cannot reach \(silent)"
+        let isLasting = (self.memory.absences.majority ?? .zero) >= self.spec.recovery.quorumLossWaitFor
+        self.block(.changeMembers, reason, until: "it reaches the leader and a majority", isTransient: !isLasting)
+        return self.wait("The cluster serves clients, but \(reason).", for: isLasting ? .seconds(1) : Self.busyInterval)
+    }
+
+    /// Waits while a majority is out of sight. It may be serving, so only a person can decide to restore the cluster.
+    private mutating func awaitEvidence(_ survivors: [MemberView], isOverdue: Bool) -> RuleResult {
+        // A restart touches no data, and is all that helps if every member hangs.
+        if isOverdue, self.isLeaderMissed || self.spec.recovery.quorumLossMode == .automatic,
+            let turn = self.restartSilent(survivors)
+        {
+            return turn
+        }
+        let names = self.unobservedVoters
+        let doubt = names.isEmpty ? "The members name a leader, but confirm no read" : "\(names) may still be serving clients"
+        return self.wait(
+            "\(doubt), so it is unknown whether the cluster has quorum, and nothing is restored automatically. "
+                + "\(self.lossHint(survivors))If clients can write, repair the network between the controller and the members. "
+                + "If those members are down for good, \(self.cluster.howTo(.planRestore, "", " shows what can be restored")).",
+            for: .seconds(1))
+    }
+
     /// Restarts hung members while a majority responds but cannot check a login. For example, one voter is cut off from its
     /// peers, one is healthy, and the third would complete a quorum.
     mutating func restartHungMembersWithoutAccess() -> RuleResult? {
@@ -86,26 +114,15 @@ extension MembershipRules {
         self.view.voters.filter { $0.process?.data == .present }
     }
 
-    /// How many members are out of sight whose data was never seen: it may be there.
-    private var unknown: Int { self.view.members.count { $0.isUnreachable && !$0.isLearner && $0.process?.data == .empty } }
-
     /// Whether too few members are left that have their data and their node, and did not stay silent after a restart.
     private func isLossProven(_ survivors: [MemberView]) -> Bool {
-        let left = survivors.filter { self.longSilence(of: $0)?.isAfterStart != true && !self.hasLostNode($0) }
-        return left.count < ClusterView.quorum(of: max(1, self.view.voters.count))
+        !self.isMajority { survivors.contains($0) && self.longSilence(of: $0)?.isAfterStart != true && !self.hasLostNode($0) }
     }
 
     /// The silence of a member, once it has lasted as long as the spec waits for quorum, and as its start may take.
     private func longSilence(of member: MemberView) -> Absences.Silence? {
         let limit = self.spec.recovery.quorumLossWaitFor + self.startAllowance(of: member)
         return self.memory.absences.silent[member.name].flatMap { $0.duration >= limit ? $0 : nil }
-    }
-
-    /// Whether a member says that there is no leader. While all are silent, it may be the controller that hears nothing.
-    /// With authentication, such a member cannot report its status, because nobody can log in. One failed login proves nothing.
-    private var isLeaderMissed: Bool {
-        self.view.voters.contains { $0.response?.leader == 0 }
-            || self.memory.absences.withoutLogin.values.contains { $0 >= self.spec.recovery.quorumLossWaitFor }
     }
 
     /// Restarts members that run and have not answered for long: one a turn, and each once.
@@ -158,28 +175,5 @@ extension MembershipRules {
             "\(silent.joined(separator: ", ")) "
             + "\(silent.count == 1 ? "is running but unresponsive" : "are running but unresponsive"): check "
             + "\(silent.count == 1 ? "its" : "their") disk and logs. "
-    }
-}
-
-extension RuleContext {
-    /// Whether quorum is missing for so short a time that nothing follows: a call took too long, or a leader is being elected.
-    /// Not so where too few voters are left that may still run.
-    var isLossPassing: Bool {
-        guard !self.view.isServing, self.status.phase != .quorumLost, let missing = self.memory.absences.quorum else {
-            return false
-        }
-        return missing < Absences.timeout && self.mayRegainQuorum
-    }
-
-    /// Whether enough voters may still run to form a quorum, so that they may only be slow.
-    var mayRegainQuorum: Bool {
-        let left = self.view.voters.count { $0.isRunning || $0.isUnreachable || $0.isUnmanaged }
-        return left >= ClusterView.quorum(of: max(1, self.view.voters.count))
-    }
-
-    var lostSince: Timestamp {
-        let condition = self.input.cluster.status.conditions[.quorate]
-        if let condition, condition.status == .false { return condition.lastTransitionTime }
-        return self.now
     }
 }

@@ -33,6 +33,7 @@ extension RestoreRules {
     mutating func attend(to restore: EtcdRestore) -> RuleResult? {
         guard self.allowsPromotion(by: restore) else { return nil }
         let restore = self.recordQuorum(in: restore)
+        if let hazard = self.splitBrainHazard(of: restore) { return self.withhold(restore, hazard) }
         if let change = self.quorumChange(since: restore) { return self.outdate(restore, change) }
         if self.awaitsSlowMembers(restore) || self.awaitsPods(restore) { return self.awaitBuild(of: restore) }
         if let difference = self.difference(since: restore) { return self.outdate(restore, difference) }
@@ -210,6 +211,7 @@ extension RestoreRules {
     private mutating func beginOperation(_ choice: RestoreChoice, for restore: EtcdRestore?, fingerprint: String?) {
         var restoration = self.restoration(of: choice, for: restore)
         restoration.fingerprint = fingerprint
+        restoration.oldVoters = restore.map(self.votersToStop) ?? []
         if fingerprint == RestoreHistory.automatic { restoration.predecessorUID = choice.resolved.snapshot?.labels.uid }
         let restored = choice.resolved.snapshot?.labels.completedRestores ?? []
         self.state.completedRestores = RestoreHistory(restored, self.restoreHistory.fingerprints).fingerprints
@@ -326,10 +328,12 @@ extension RestoreRules {
 
     private mutating func stopMembers(_ restoration: Restoration) -> RuleResult? {
         self.report(.stopping)
+        if let result = self.awaitOldVoters(restoration) { return result }
         let running = self.view.members.filter(\.isRunning).map(\.name)
         if !running.isEmpty {
             return self.act(.stop(members: running, grace: Self.stopGrace), why: "The old cluster's members are stopped first.")
         }
+        self.state.running?.restoration.oldVoters = []
         self.state.running?.step = .moveAside
         return self.moveDataAside(restoration)
     }
@@ -390,6 +394,7 @@ extension RestoreRules {
     private mutating func startRestored(_ restoration: Restoration) -> RuleResult? {
         self.report(.starting)
         let name = restoration.member
+        if let result = self.awaitRestoredMember(name) { return result }
         guard let member = self.view[name], let process = member.process, process.data == .present else {
             self.state.running?.step = .restore
             return self.restoreData(restoration)

@@ -258,9 +258,8 @@ extension RestoreRules {
         }
         if shown.isQuorate, !now.isQuorate {
             // It may be an election, which is over soon.
-            guard self.status.phase == .quorumLost else { return nil }
-            return
-                "\(self.name) has lost quorum since the plan was made, so the data of its members can be recovered too"
+            guard self.isQuorumOverdue else { return nil }
+            return "\(self.quorumChangeText) since the plan was made, so the data of its members can be recovered too"
         }
         if !shown.isQuorate, now.isQuorate {
             return "\(self.name) has regained quorum since the plan was made, and would be stopped"

@@ -58,6 +58,11 @@ extension RestoreRules {
                 + "not respond. If they are running, clients may still write to them, and those writes would be "
                 + "lost. Bring them back first if you can."
         }
+        if self.isMajorityOutOfReach {
+            report.summary +=
+                " They are a majority, and could serve beside the restored cluster: your approval confirms that they are "
+                + "off, or that no client can reach them."
+        }
         restore.status.report = report
         restore.status.basis = self.basis
         restore.status.basis?.sourceEnd = self.sourceState

@@ -109,7 +109,7 @@ extension RestoreRules {
         }
         if let message = self.supersededSiteRefusal { return (.outdated, message) }
         if restore.isAutomatic {
-            return self.view.isQuorate ? (.outdated, "\(self.name) has quorum again, so nothing is restored.") : nil
+            return self.view.isServing ? (.outdated, "\(self.name) has quorum again, so nothing is restored.") : nil
         }
         if let message = self.leftoverRefusal(of: restore) { return (.outdated, message) }
         let again = self.cluster.howTo(.planAgain(restore), "", " shows a new plan")
@@ -160,7 +160,7 @@ extension RestoreRules {
         else { return false }
         guard other.status.phase == .growing, self.operation?.type != .restore else { return true }
         // The new cluster was lost as well, or its owner was shown what becomes of it: that is another wish.
-        return self.status.phase != .quorumLost && restore.status.basis?.clusterID != self.status.clusterID
+        return !self.isQuorumOverdue && restore.status.basis?.clusterID != self.status.clusterID
     }
 
     /// Says of each repetition whose result it waits for.

@@ -24,8 +24,8 @@ extension RestoreRules {
             return
                 "\(self.name) had no quorum when the controller first saw the request, and has regained quorum, so it would be stopped"
         }
-        guard self.meansNewestSnapshot(restore), !self.view.isQuorate, self.status.phase == .quorumLost else { return nil }
-        return "\(self.name) has lost quorum since the request was made, so the data of its members can be recovered too"
+        guard self.meansNewestSnapshot(restore), !self.view.isQuorate, self.isQuorumOverdue else { return nil }
+        return "\(self.quorumChangeText) since the request was made, so the data of its members can be recovered too"
     }
 
     /// Whether members that have only just exited may still come back. After a reboot, a request from before it would otherwise

@@ -8,7 +8,7 @@ extension SecurityRules {
     /// Keeps a cluster that runs from being taken for a lost one, because it does not let the controller in.
     mutating func waitForAccess() -> RuleResult? {
         guard !self.view.isQuorate else { return nil }
-        let serving = self.view.voters.first(where: \.reachesQuorum).flatMap { member in
+        let serving = self.view.voters.first { $0.reachesQuorum && $0.refusal != nil }.flatMap { member in
             member.refusal.map { (member: member.name, refusal: $0) }
         }
         guard let (member, refusal) = serving ?? self.withheld else { return nil }

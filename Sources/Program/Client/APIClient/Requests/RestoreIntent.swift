@@ -36,7 +36,7 @@ package enum RestoreIntent: Hashable {
         let name = cluster.metadata.name
         // "restore orders --approve" says nothing of what is meant.
         let isPlain = source == RestoreSource()
-        let isLost = cluster.status.phase == .quorumLost
+        let isLost = cluster.status.phase == .quorumLost || cluster.condition(.progressing)?.reason == .unreachable
         var own = restores.filter { $0.spec.clusterRef == name }.sorted { Self.order($0) > Self.order($1) }
         // "2m" says too little by itself: what it last stood for is meant, whatever else was asked for since.
         let last = ago.flatMap { ago in

@@ -1,0 +1,58 @@
+import EtcdWire
+import Platform
+import Resources
+import Runtimes
+import Testing
+
+@testable import ClusterState
+@testable internal import Controller
+@testable internal import ExecutorFixtures
+@testable import WALArchive
+
+@Suite("What the observer finds out without reaching a leader")
+struct QuorumObservationTests {
+    private static func observe(_ connector: FakeConnector, on disk: SimulatedDisk) async -> ObservedCluster {
+        var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
+        cluster.spec.backup = BackupSpec()
+        cluster.spec.backup?.archive = ArchiveSpec()
+        cluster.status.clusterID = "9"
+        let clock = SystemClock()
+        let observer = LiveObserver(
+            runtime: OneMember(), connector: connector, archives: LogArchives(disk: disk, clock: clock), clock: clock,
+            disk: disk)
+        return await observer.observeMembers(of: cluster, ClusterPaths(cluster))
+    }
+
+    @Test(
+        "Only a linearizable read through a follower shows a quorum, and how far the log is committed",
+        arguments: [true, false])
+    func follower(hasQuorum: Bool) async {
+        let connector = FakeConnector(
+            status: { _ throws(EtcdError) in
+                var status = StatusResponse()
+                status.header = ResponseHeader(clusterID: 9, memberID: 7, revision: 1, raftTerm: 2)
+                status.leader = 8
+                status.raftIndex = 42
+                status.raftAppliedIndex = 40
+                return status
+            },
+            range: { request throws(EtcdError) in
+                guard hasQuorum || request.serializable else { throw EtcdError(.deadlineExceeded, "timeout") }
+                return RangeResponse()
+            })
+        let observed = await Self.observe(connector, on: SimulatedDisk(seed: 1))
+        #expect(observed.probes.map(\.reachesQuorum) == [hasQuorum])
+        #expect(observed.memberWAL != nil && observed.memberWAL?.commit?.index == (hasQuorum ? 40 : nil))
+    }
+
+    @Test("The time of a silent member's newest WAL segment is read")
+    func silent() async throws {
+        let disk = SimulatedDisk(seed: 1)
+        #expect(await Self.observe(FakeConnector(), on: disk).probes.map(\.walModified) == [nil])
+        let path = "/orders-1/member/wal/0000000000000000-0000000000000000.wal"
+        try disk.makeDirectory("/orders-1/member/wal")
+        try disk.replace(path, with: [1])
+        let modified = try #require(try disk.stat(path)?.modified)
+        #expect(await Self.observe(FakeConnector(), on: disk).probes.map(\.walModified) == [modified])
+    }
+}

@@ -1,0 +1,133 @@
+import Backups
+import Platform
+import Resources
+import Runtimes
+import Testing
+
+@testable import ClusterState
+@testable import Planning
+@testable import PlanningTestSupport
+
+@Suite("A restore does not start a second cluster beside a majority that it cannot stop")
+struct RestoreFenceTests {
+    enum Moment: CaseIterable {
+        case beforeRequest, duringBuild, beforeStop
+    }
+
+    private static func rollback(_ play: Play, isApproved: Bool = true, isFenced: Bool = false) -> EtcdRestore {
+        var restore = EtcdRestore(metadata: ObjectMeta(name: "r"), spec: EtcdRestoreSpec(clusterRef: "orders"))
+        restore.spec.source.from = play.model.snapshots.last?.uri
+        restore.spec.source.isFenced = isFenced
+        restore.spec.approved = isApproved
+        return restore
+    }
+
+    /// Steps until the request has failed, and returns its last status.
+    private static func refusal(_ play: inout Play) -> EtcdRestoreStatus? {
+        for _ in 0..<600 {
+            if let failed = play.step().restores.first(where: { $0.status.phase == .failed }) { return failed.status }
+        }
+        return nil
+    }
+
+    /// Requests a restore, and cuts the followers' hosts off at a moment of it.
+    private static func cutOff(_ moment: Moment, _ play: inout Play) -> [String] {
+        let hosts = play.followerHosts
+        if moment == .duringBuild { play.slowJobs = [.restore] }
+        if moment != .beforeRequest { play.requests.restores = [Self.rollback(play)] }
+        switch moment {
+        case .beforeRequest: break
+        case .duringBuild: play.expect { $0.jobs[.restore] != nil }
+        case .beforeStop: play.expect { $0.status.operation?.type == .restore }
+        }
+        for host in hosts { play.model.cut(host) }
+        play.slowJobs = []
+        play.finishJob(.restore)
+        if moment == .beforeRequest {
+            play.step(for: .seconds(5))
+            play.requests.restores = [Self.rollback(play)]
+        }
+        return hosts
+    }
+
+    @Test("It stops no member, and is refused with the command that confirms a fence", arguments: Moment.allCases)
+    func refused(moment: Moment) throws {
+        var play = Play.onHosts()
+        let id = play.status.clusterID
+        let hosts = Self.cutOff(moment, &play)
+        let status = try #require(Self.refusal(&play))
+        #expect(status.reason == "SourceNotFenced" && status.message.hasSuffix("--fenced"), "\(status.message)")
+        #expect(Set(play.actionNames).isSubset(of: ["ResolveTarget", "DiscardStagedData"]), "\(play.actionNames)")
+        for host in hosts { play.model.cut(host, isCut: false) }
+        play.expect { $0.isSettled }
+        #expect(play.status.clusterID == id && play.model.movedAside.isEmpty)
+    }
+
+    @Test("It goes on if the hosts are back within seconds", arguments: Moment.allCases)
+    func passingCut(moment: Moment) {
+        var play = Play.onHosts()
+        let id = play.status.clusterID
+        let hosts = Self.cutOff(moment, &play)
+        play.step(for: .seconds(10))
+        #expect(!play.actionNames.contains("Stop"))
+        for host in hosts { play.model.cut(host, isCut: false) }
+        play.expect { $0.isSettled && $0.status.clusterID != id }
+    }
+
+    @Test("A fence, or the approval of a plan that names the members, lets it run", arguments: [true, false])
+    func confirmed(isFenced: Bool) throws {
+        var play = Play.onHosts()
+        let id = play.status.clusterID
+        for host in play.followerHosts { play.model.cut(host) }
+        play.step(for: .seconds(5))
+        play.requests.restores = [Self.rollback(play, isApproved: isFenced, isFenced: isFenced)]
+        if !isFenced {
+            play.expect { $0.requests.restores.first?.isPlan == true }
+            let summary = try #require(play.requests.restores.first?.status.report?.summary)
+            #expect(summary.contains("They are a majority"), "\(summary)")
+            play.requests.restores[0].spec.approved = true
+        }
+        play.expect { $0.status.clusterID != nil && $0.status.clusterID != id }
+    }
+
+    @Test("An approval does not cover members that were reachable when the plan was shown")
+    func plannedBeforeCut() throws {
+        var play = Play.onHosts()
+        play.requests.restores = [Self.rollback(play, isApproved: false)]
+        play.expect { $0.requests.restores.first?.isPlan == true }
+        for host in play.followerHosts { play.model.cut(host) }
+        play.requests.restores[0].spec.approved = true
+        #expect(try #require(Self.refusal(&play)).reason == "SourceNotFenced" && !play.actionNames.contains("Stop"))
+    }
+
+    @Test("A cluster that serves behind an unreachable leader is not restored as if it had lost its quorum")
+    func hiddenLeader() throws {
+        var play = Play.onHosts()
+        play.hiddenHosts = [play.leaderHost]
+        var restore = Self.rollback(play)
+        restore.spec.source.from = nil
+        play.requests.restores = [restore]
+        #expect(try #require(Self.refusal(&play)).message.contains("has quorum and serves clients") && play.actions.isEmpty)
+    }
+
+    @Test("The restored member is not made again on another host while its own is unreachable")
+    func restoredMemberCutOff() throws {
+        var play = Play.onHosts()
+        play.requests.restores = [Self.rollback(play)]
+        play.expect { $0.actionNames.contains("Restore") && $0.actionNames.last == "Start" }
+        let host = try #require(play.model.nodes.first?.place.host)
+        play.hiddenHosts = [host]
+        play.actions = []
+        play.step(for: .seconds(60))
+        #expect(play.actions.isEmpty && play.status.blocked.contains { $0.reason.contains("may be serving") })
+        play.hiddenHosts = []
+        play.expect { $0.isSettled }
+    }
+
+    @Test("A fence is refused where every member can be stopped, because the request is meant for another site")
+    func needlessFence() throws {
+        var play = Play.onHosts()
+        play.requests.restores = [Self.rollback(play, isFenced: true)]
+        #expect(try #require(Self.refusal(&play)).reason == "NotAStandby" && play.actions.isEmpty)
+    }
+}
