@@ -162,7 +162,9 @@ package struct ProtectionPlan: Sendable {
         if standing == .replaced {
             message += "\nIf the restored cluster serves, stop etcd on this host. \(MissedRestore.replacement)"
         }
-        if standing != .foreign, let token = record.lease?.takeoverToken {
+        // The writer may have been retired while the store still listed other hosts.
+        let isRetired = record.lease.map { $0.isReleased && $0.host.isEmpty } ?? false
+        if standing != .foreign || isRetired, let token = record.lease?.takeoverToken {
             message += "\nIf it is to replace the other cluster, stop that one and add: --supersedes \(token)"
         }
         return CommandError(.unsafe, message)

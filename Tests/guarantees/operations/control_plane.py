@@ -237,7 +237,8 @@ def replace_host(attempt: Attempt) -> None:
             own, other = (world.heartbeats.url_file(label) for label in (plane.label, "lost"))
             lost.write(SPEC_FILE, lost.path(SPEC_FILE).read_text().replace(own, other))
             # The user stops it when told to, as the runbook says.
-            if wait_for(lambda: f"Stop etcd on {lost.name}," in plane.quorate("check", plane.name, host=host).text, 60, 2):
+            advice = re.compile(f"Stop etcd on ({lost.name},|the {lost.name} of cluster)")
+            if wait_for(lambda: bool(advice.search(plane.quorate("check", plane.name, host=host).text)), 60, 2):
                 lost.require("sh", "-c", "mv /etc/kubernetes/manifests/etcd.yaml /etc/kubernetes/; systemctl stop etcd")
                 lost.sync()
 

@@ -19,6 +19,8 @@ from .points_restore import identify
 
 Problem = tuple[str, str] | None
 _BACKUP_ALERTS = re.compile("Backup|Archive|RolledBack|SpecRefused|ClusterAbsent")
+#: These page whichever host reports them.
+_CLUSTER_FINDINGS = {"TwoClustersServe", "HostsNotRestored", "NotAccepted"}
 
 
 @dataclass(frozen=True)
@@ -111,9 +113,11 @@ def _alerts_agree(world: World, cluster: Cluster, checked: Verdict) -> Problem:
     alerts = {alert for alert in world.prometheus.firing(world.controllers) if alert.cluster == cluster.name}
     world.seen |= {alert.name for alert in alerts}
     missing = checked.severities - {alert.severity for alert in alerts}
-    # One host's failure is only a warning while another host reports on the cluster.
-    missing -= {"critical" for alert in alerts if alert.name == "QuorateHostFailing"}
     stored = cluster.stored_object()
+    reasons = {checked.failure} | {item.get("reason") for item in lookup(stored, "status.backup.findings", [])}
+    # One host's failure is only a warning while another host reports on the cluster.
+    if not reasons & _CLUSTER_FINDINGS and any(alert.name == "QuorateHostFailing" for alert in alerts):
+        missing -= {"critical"}
     # The promise leaves out a cluster that asks for no backups, which `check` always fails.
     is_excluded = stored and lookup(stored, "spec.backup") is None and not lookup(stored, "status.backup.lastScheduledTime")
     if "critical" in missing and not is_excluded:

@@ -114,11 +114,9 @@ extension StoreAccess {
     /// Leaves a cluster's snapshots to the next cluster of its name. A cluster whose data goes with its namespace is lost, not
     /// deleted: it keeps its backup store, so that the next one waits for a decision instead of starting empty.
     ///
-    /// An external cluster keeps its store too if another host may go on with it: one that stands by, or the next host of a
-    /// control plane.
+    /// An external cluster keeps its store too if that lists another host, which may go on with it.
     package func releaseStore(of cluster: EtcdCluster, _ places: ClusterPaths, _ runtime: any Runtime) async throws {
         guard !cluster.status.isPassive else { return }
-        if cluster.status.backup.writer != nil, cluster.spec.external?.hostFiles.isEmpty == false { return }
         defer { self.noteChange(places.backups) }
         if cluster.mode.runsMembers,
             try await (runtime as? any NamespacedRuntime)?.isLostWithNamespace(places.cluster) == true

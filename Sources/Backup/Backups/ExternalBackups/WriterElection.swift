@@ -46,7 +46,7 @@ package struct WriterElection: Sendable {
         package var unstartedPeerURLs: [String] = []
         /// The names of those that respond.
         package var respondingMembers: [String] = []
-        /// Only dates a ``PassiveHost``. No decision about the lease depends on it.
+        /// Only dates a ``PassiveHost`` and ages a restore. No decision about the lease depends on it.
         package var now = Timestamp(seconds: 0)
 
         package init(_ lease: WriterLease, role: Role?, supersedes: String? = nil) {
@@ -153,12 +153,15 @@ package struct WriterElection: Sendable {
         self.noteInterruption(in: candidate.lease, at: uptime)
         let (before, limitation) = (self, files.limitation)
         var next = self
+        var isDecided = false
         self.watch = nil
         self.sighting = nil
         do throws(BackupError) {
             try StoreOwners.update(in: files) { (owners) throws(BackupError) in
                 next = before
+                isDecided = false
                 let isChanged = try next.decide(candidate, &owners, files, at: uptime)
+                isDecided = true
                 // A takeover in a copy that is mounted in the store's place would fence the real writer there.
                 if case .writer? = next.outcome, owners.isOtherStore(than: candidate.storeID) {
                     throw BackupError(
@@ -170,6 +173,17 @@ package struct WriterElection: Sendable {
             }
         } catch {
             if case .passive? = next.outcome { self.outcome = next.outcome }
+            if isDecided, case .excluded(let lease, _)? = next.outcome {
+                self.outcome = next.outcome
+                self.servesCurrentCluster = false
+                self.hosts = next.hosts
+                // A writer whom nobody could ask to renew is silent even if it serves.
+                if lease.requestedRenewals > 0 {
+                    self.sighting = next.sighting
+                } else {
+                    self.hosts.mayCurrentClusterServe = true
+                }
+            }
             // A takeover may have been stored although its response was lost.
             self.inherited = next.inherited
             self.continuity = next.continuity
@@ -293,7 +307,11 @@ package struct WriterElection: Sendable {
             let isIntact = stored.lease == lease
             let isRequestDue = lease.requestedRenewals < Self.renewalsPerRequest / 2
             let isReportDue = files.limitation == nil && self.isReportDue(in: record, under: lease, for: candidate)
-            let problem = self.problem(of: candidate, admission, under: lease)
+            var problem = self.problem(of: candidate, admission, under: lease)
+            // Until it has the store, its cluster is still a second one.
+            if admission == .forced, lease.owner.uid == own.owner.uid, lease.holder != own.holder {
+                problem = self.reportExclusion(in: record, lease, candidate, after: sighting, at: uptime)
+            }
             let hasNews = files.limitation == nil && record.update(problem, of: own.holder, under: lease)
             let isDue = isIntact && (isRequestDue || isReportDue || hasNews)
             guard isDue || !self.hasCheckedWriteAccess && !owners.isDamaged else { return false }
@@ -351,11 +369,12 @@ package struct WriterElection: Sendable {
         let seen = candidate.cluster?.clusterID
         let serving = candidate.lease.access == .quorum ? seen : nil
         self.hosts.incompleteRestore = record.incompleteRestore(
-            serving: serving, responding: seen == record.current?.clusterID ? candidate.respondingMembers : [])
+            serving: serving, responding: seen == record.current?.clusterID ? candidate.respondingMembers : [],
+            at: candidate.now)
         if case .excluded? = self.outcome { return }
         self.hosts.otherHosts = record.otherHosts
         guard serving != nil, serving == record.current?.clusterID else { return }
-        self.hosts.secondCluster = record.secondCluster(in: record.reports.filter { $0.isFresh(under: lease) })
+        self.hosts.secondCluster = record.secondCluster(in: record.reports.filter { $0.isFresh(under: lease) }, isOwn: false)
     }
 
     /// Finds out whether this host's cluster serves beside the store's.
@@ -375,7 +394,7 @@ package struct WriterElection: Sendable {
         report.clusterID = cluster.clusterID
         report.members = own.members
         self.hosts.replacedCluster = record.replacedCluster(in: report)
-        if serves == true { self.hosts.secondCluster = record.secondCluster(in: [report]) }
+        if serves == true { self.hosts.secondCluster = record.secondCluster(in: [report], isOwn: true) }
         return report
     }
 

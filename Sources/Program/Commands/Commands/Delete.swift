@@ -15,7 +15,7 @@ struct Delete: ControllerCommand {
 
             Deleting a cluster during an adoption aborts it: the new members leave the adopted cluster before they stop.
 
-            Deleting an external cluster retires only this host from its backups. Any other host continues them.
+            Deleting an external cluster retires only this host from its backups. They stop unless another host writes them.
 
             A deleted object is not re-created from a file that `quorate run` watches until that file changes.
 
@@ -172,8 +172,8 @@ struct Delete: ControllerCommand {
         }
         guard cluster.mode.runsMembers else {
             if let writer = cluster.status.backup.writer, writer.isPassive || !writer.standbyHosts.isEmpty {
-                return
-                    "This will retire this host from the backups of \"\(cluster.metadata.name)\". The other hosts continue them."
+                return "This will retire this host from the backups of \"\(cluster.metadata.name)\". They stop unless another "
+                    + "host writes them: afterwards, run quorate check \(cluster.metadata.name) on one."
             }
             return "This will stop the backups of \"\(cluster.metadata.name)\". The cluster and its existing backups stay."
         }

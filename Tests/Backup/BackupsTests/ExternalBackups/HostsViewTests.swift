@@ -35,6 +35,7 @@ struct HostsViewTests {
 
     private func begin(members: String, replacesRunningCluster: Bool, target: String = "revision 8") throws {
         var restore = RecordedRestore(clusterID: "c2", replacedClusterID: nil, host: "host-a")
+        restore.time = Timestamp(seconds: 1_800_000_000) + self.now
         (restore.members, restore.replacesRunningCluster, restore.target) = (members, replacesRunningCluster, target)
         try StoreRecord.record(restore, of: "cp", after: try self.record, in: self.files)
     }
@@ -97,6 +98,48 @@ struct HostsViewTests {
         self.all[1].candidate.respondingMembers = ["host-a", "host-b", "host-c"]
         self.run([1], seconds: 5)
         #expect(self.views[1].incompleteRestore?.contains("run on host-a, host-b, host-c:") == true)
+        #expect(self.views[1].incompleteRestore?.contains("To cancel it") == true)
+    }
+
+    @Test("A rollback that was begun long ago is offered for cancellation first")
+    mutating func overdueRestore() throws {
+        try self.begin(members: Self.members("a", "b", "c"), replacesRunningCluster: true)
+        self.run([1], seconds: 5)
+        #expect(self.views[1].incompleteRestore?.contains("To continue it") == true)
+        self.now += .seconds(3600)
+        self.run([1], seconds: 10)
+        let text = try #require(self.views[1].incompleteRestore)
+        #expect(text.contains("given up") && text.contains("To cancel it") && !text.contains("To continue it"))
+    }
+
+    @Test("A replacement with the name of a returned host is not told to stop")
+    mutating func reusedName() throws {
+        try self.restoreSurvivor()
+        self.all[1].candidate.lease.host = "host-a"
+        self.all[1].candidate.lease.members = "host-a=https://old:2380"
+        self.run([0, 1], seconds: 30)
+        let good = try #require(self.views[0].secondCluster)
+        let old = try #require(self.views[1].secondCluster)
+        #expect(good.contains("Do NOT stop this host. Stop etcd on the host-a of cluster c1, at https://old:2380,"))
+        #expect(old.contains("This host is one to stop."))
+    }
+
+    @Test("A returned host that cannot write to the store learns that it is excluded")
+    mutating func readOnlyReturnedHost() throws {
+        try self.restoreSurvivor()
+        self.files.fail { operation, _ in operation == .put ? .refusal(.refused) : nil }
+        self.run([1], seconds: 10)
+        #expect(try self.record.reports.isEmpty)
+        #expect(self.views[1].replacedCluster != nil && self.views[1].mayCurrentClusterServe)
+    }
+
+    @Test("Both sides still report two clusters after supersedes is set on a returned host")
+    mutating func supersedingReturnedHost() throws {
+        try self.restoreSurvivor()
+        self.run([0, 1], seconds: 30)
+        self.all[1].candidate.supersedes = try self.record.lease?.takeoverToken
+        self.run([0, 1], seconds: 120)
+        #expect(self.views[0].secondCluster != nil && self.views[1].secondCluster != nil)
     }
 
     @Test("A half-done undo is continued by an undo")
@@ -138,7 +181,7 @@ struct HostsViewTests {
         self.all[0].election = WriterElection()
         self.move(0, to: "c2", members: Self.members("a"))
         self.run([0, 1, 2], seconds: 40)
-        #expect(self.views.allSatisfy { $0.secondCluster?.contains("Stop etcd on host-a,") == true })
+        #expect(self.views.allSatisfy { $0.secondCluster?.contains("Stop etcd on the host-a of cluster c2,") == true })
     }
 
     @Test("A host with an unrelated cluster is no second cluster")
@@ -158,6 +201,12 @@ struct HostsViewTests {
         #expect(try others.count { self.all[$0].term != nil } == 1 && self.record.lease?.owner.uid == "a")
         self.run(others, seconds: 400)
         #expect(try self.record.otherHosts.map(\.state) == [.ready])
+    }
+
+    @Test("The last host has no other to keep the store for")
+    mutating func lastHost() throws {
+        for index in [1, 2] { try self.all[index].election.retire(self.all[index].candidate.lease.host, in: self.files) }
+        #expect(try !self.record.hasOtherHosts)
     }
 
     @Test("A report outlasts a writer of version 0.1.0, which replaces the cluster's entry with what it knows")

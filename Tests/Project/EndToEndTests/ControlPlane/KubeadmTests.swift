@@ -63,7 +63,8 @@ extension EndToEnd {
                 #expect(try await !hosts[1].run(restore).contains("warm replica"))
                 try await hosts[2].run("systemctl start kubelet; systemctl start quorate")
                 let advice =
-                    "{ quorate check control-plane || true; } | grep -o 'sudo quorate restore-host --cluster-id .* --approve'"
+                    "{ quorate check control-plane || true; } | grep -o 'To join it, run on cp-3: .*' "
+                    + "| grep -o 'sudo quorate restore-host --cluster-id [0-9a-f]* --approve'"
                 for host in [hosts[0], hosts[2]] { try await host.wait(until: advice) }
                 try await hosts[2].run(try self.command("sudo", in: try await hosts[2].run(advice)))
                 #expect(try await hosts[2].run("ctl get /kept --print-value-only; ctl get /mistake") == "1\n")
