@@ -4,6 +4,7 @@ examples:
   scripts/checks/guarantees                            what CI runs: a few short seeds, and the saved plans of fixed faults
   scripts/checks/guarantees --seeds 1-40               a campaign
   scripts/checks/guarantees --seeds 1-40 --layout standbys=1 --layout mirror=true --with edit-hibernation
+  scripts/checks/guarantees --seeds 1-40 --with partition
   scripts/checks/guarantees --seeds 7 --print          show a plan, and run nothing
   scripts/checks/guarantees --replay PLAN.json ...     run saved plans
   scripts/checks/guarantees --shrink RUN/plan.json     make a failed run's plan short, and save it beside that

@@ -49,7 +49,8 @@ def missing_requirement() -> str | None:
     """Why this machine cannot run plans."""
     if subprocess.run([*_NAMESPACES, "losetup", "--find"], capture_output=True, check=False).returncode:
         return "they need root, namespaces and loop devices"
-    return next((f"{name} is missing" for name in ("clang", "age-keygen", "mkfs.ext4", "ip") if not shutil.which(name)), None)
+    programs = ("clang", "age-keygen", "mkfs.ext4", "ip", "nft")
+    return next((f"{name} is missing" for name in programs if not shutil.which(name)), None)
 
 
 @dataclass

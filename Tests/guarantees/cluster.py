@@ -7,6 +7,7 @@ import copy
 import json
 import ssl
 from dataclasses import dataclass, field
+from pathlib import Path
 
 from .hosts import SHARED, Host, Result
 from .ledger import Ledger, Permit
@@ -77,10 +78,20 @@ class Cluster:
         return all(host.release == "current" for host in self.controllers)
 
     def members(self, namespace: str | None = None) -> list[Member]:
+        return [member for host in self.hosts for member in self.members_on(host, namespace)]
+
+    def members_on(self, host: Host, namespace: str | None = None) -> list[Member]:
         namespace = namespace or self.namespace
         directories = {f"{namespace}.{self.name}", *[self.name] * (namespace == "default")}
-        members = [member for host in self.hosts for member in running_members(host)]
-        return [member for member in members if directories & set(member.data_directory.split("/"))]
+        return [member for member in running_members(host) if directories & set(member.data_directory.split("/"))]
+
+    def agent_directory(self, host: Host) -> Path:
+        """Where a joined host keeps this cluster's members."""
+        return host.path(f"/var/lib/quorate/clusters/{self.namespace}.{self.name}")
+
+    def member_directories(self, host: Host) -> set[str]:
+        """The names of the members that have a directory on a joined host. Data that was moved aside does not count."""
+        return {path.name for path in self.agent_directory(host).glob(f"{self.name}-[0-9]*")}
 
     def words(self, *words: str) -> list[str]:
         """A command line for this cluster's namespace."""

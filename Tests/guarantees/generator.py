@@ -11,11 +11,29 @@ import random
 from collections.abc import Sequence
 
 from .operations import OPERATIONS
+from .operations.cuts import MOVES, draw_cut_within_step
 from .operations.registry import Draw
 from .plan import MISTAKES, Json, Layout, Plan, Step
 from .run import HEAL
 
 DEFAULT_STEPS = 10
+
+
+def draw_network(draw: random.Random, fixed: dict[str, Json], is_preferred: bool) -> dict[str, Json]:
+    """Adds the fields for partitions to the fixed ones, if those ask for partitions, or allow them and they are preferred."""
+    kinds: list[dict[str, Json]] = [
+        *({"agents": True, "replicas": replicas} for replicas in (1, 1, 1, 3, 3, 3, 3, 3, 3)),
+        {"kubeadm": True, "replicas": 3, "sibling": False},
+        {"standbys": 1, "bucket": True},
+    ]
+    usual = {"agents": False, "kubeadm": False, "standbys": 0}
+    possible = [kind for kind in kinds if all((usual | kind).get(name, value) == value for name, value in fixed.items())]
+    possible = [kind for kind in possible if "standbys" in kind or not fixed.get("mirror")]
+    if not fixed.get("partitions", is_preferred and possible):
+        return fixed
+    kind = draw.choice(possible or [{}])
+    options = {"automatic_restore": draw.random() < 0.3, "short_wal": draw.random() < 0.3}
+    return {"partitions": True} | kind | (options if kind.get("agents") else {}) | fixed
 
 
 def draw_layout(draw: random.Random, fixed: dict[str, Json]) -> Layout:
@@ -52,9 +70,16 @@ def draw_layout(draw: random.Random, fixed: dict[str, Json]) -> Layout:
 
 
 def generate(seed: int, steps: int = DEFAULT_STEPS, fixed: dict[str, Json] | None = None, required: Sequence[str] = ()) -> Plan:
-    """`fixed` sets fields of the layout. `required` names operations and mistakes that are enabled, and drawn more often."""
-    draw = random.Random(seed)
-    layout = draw_layout(draw, fixed or {})
+    """`fixed` sets fields of the layout. `required` names operations and mistakes that are enabled, and drawn more often.
+
+    Every fourth seed has partitions.
+    """
+    # The network has numbers of its own, so that it does not change the plans without partitions.
+    draw, network = random.Random(seed), random.Random(f"network {seed}")
+    asked = {"partitions": True} if "partition" in required else {}
+    layout = draw_layout(draw, draw_network(network, asked | (fixed or {}), seed % 4 == 0))
+    if layout.partitions:
+        required = [*required, "partition", "outrun-wal", *network.sample(MOVES, 2)]
     weights = {name: item.weight(layout) for name, item in sorted(OPERATIONS.items()) if item.weight(layout)}
     enabled = {name for name in required if name in weights}
     for _ in range(max(1, draw.randint(4, 8) - len(enabled))):
@@ -72,5 +97,9 @@ def generate(seed: int, steps: int = DEFAULT_STEPS, fixed: dict[str, Json] | Non
         cluster = draw.choice(["a", *layout.clusters])
         mistake = draw.choice(mistakes) if mistakes and not operation.is_mishap and draw.random() < 0.4 else None
         arguments = operation.draw(Draw(draw, layout, cluster, edits))
-        plan.append(Step(operation.name, cluster, arguments, mistake, draw.randrange(1, 10_000)))
+        is_cut = (
+            layout.partitions and not operation.is_mishap and network.random() < (0.6 if operation.name in required else 0.2)
+        )
+        cut = draw_cut_within_step(network, layout, operation.name) if is_cut else {}
+        plan.append(Step(operation.name, cluster, arguments, mistake, draw.randrange(1, 10_000), cut))
     return Plan(layout, tuple(plan), seed)

@@ -14,6 +14,7 @@ import socket
 import struct
 import subprocess
 import tempfile
+import threading
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -27,6 +28,8 @@ from .support import REPOSITORY, Clock, SetupError, timestamp, wait_for
 SHARED = Path("/srv")
 #: The address of the test itself, which is also the S3 server's.
 GATEWAY = "10.0.0.1"
+#: A second address of the test, which is never cut off.
+WITNESS = "10.0.0.2"
 UNSHARE = ["unshare", "--net", "--mount", "--uts", "--pid", "--fork", "--mount-proc", "--kill-child"]
 #: The exit code of a command that was still running at its deadline.
 TIMED_OUT = 124
@@ -93,7 +96,8 @@ def prepare_namespaces(programs: Programs, logs: Path) -> None:
     system("mount", "-n", "--move", staging, SHARED)
     system("mount", "-n", "--make-rshared", SHARED)
     staging.rmdir()
-    for command in ("link set lo up", "link add name br0 up type bridge", f"address add {GATEWAY}/24 dev br0"):
+    addresses = [f"address add {address}/24 dev br0" for address in (GATEWAY, WITNESS)]
+    for command in ("link set lo up", "link add name br0 up type bridge", *addresses):
         system("ip", *command.split())
     # A bridge otherwise takes the address of one of its ports, and changes it when that host goes down.
     system("ip", "link", "set", "br0", "address", "02:00:00:00:00:01")
@@ -119,6 +123,9 @@ class Host:
         self._unshare: subprocess.Popen[str] | None = None
         self._init = 0
         self._boots = 0
+        self._firewall = ""
+        #: Keeps a change of the firewall, which has a thread of its own, apart from a boot or a power cut.
+        self._power = threading.RLock()
         self.format_disks()
         self.boot()
 
@@ -136,8 +143,11 @@ class Host:
 
     def boot(self) -> None:
         """Starts the host and its enabled services."""
-        if self.is_up:
-            return
+        with self._power:
+            if not self.is_up:
+                self._boot()
+
+    def _boot(self) -> None:
         words = [*UNSHARE, "--propagation", "slave", str(SHARED / "bin/boot"), self.name, str(self._images)]
         process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         assert process.stdout
@@ -151,10 +161,22 @@ class Host:
         self.require(
             "sh", "-ec", f"ip address add {self.address}/24 dev eth0; ip link set eth0 up; ip route add default dev eth0"
         )
+        self.set_firewall(self._firewall)
         self.require("systemctl", "default")
+
+    def set_firewall(self, commands: str) -> None:
+        """Runs nftables commands in the host's network namespace, now and at each boot."""
+        with self._power:
+            self._firewall = commands
+            if commands and self.is_up:
+                self.require("nft", commands)
 
     def cut_power(self) -> None:
         """Kills every process, and drops the writes that were not synced."""
+        with self._power:
+            self._cut_power()
+
+    def _cut_power(self) -> None:
         if not self._unshare:
             return
         self.run("bash", "-c", "kill -KILL -1")

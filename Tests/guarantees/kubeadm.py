@@ -126,8 +126,8 @@ class ControlPlane(Cluster):
                 return elected
         return running[0]
 
-    def members(self, namespace: str | None = None) -> list[Member]:
-        return [member for host in self.hosts for member in running_members(host)]
+    def members_on(self, host: Host, namespace: str | None = None) -> list[Member]:
+        return running_members(host)
 
     def apply(self, hosts: list[Host] | None = None) -> Result:
         """Saves the spec where the services watch it, as configuration management does."""

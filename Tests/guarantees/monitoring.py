@@ -16,7 +16,7 @@ from .hosts import GATEWAY, SHARED, Host
 from .support import REPOSITORY, SetupError
 
 RULES = REPOSITORY / "manifests/alerts.yaml"
-HEARTBEAT_PORT = 7000
+HEARTBEAT_PORT, METRICS_PORT = 7000, 7303
 #: Minutes within which an alert must fire. The metrics stay as they were scraped for that long.
 HORIZON = 15
 #: Minutes of the horizon for which a series that has ended is still there.
@@ -69,7 +69,7 @@ class Prometheus:
         """Returns whether the controller responded."""
         if host.service("run"):
             with contextlib.suppress(OSError, http.client.HTTPException):
-                with contextlib.closing(http.client.HTTPConnection(host.address, 7303, timeout=20)) as connection:
+                with contextlib.closing(http.client.HTTPConnection(host.address, METRICS_PORT, timeout=20)) as connection:
                     connection.request("GET", "/metrics")
                     lines = connection.getresponse().read().decode().splitlines()
                 samples = (line.rsplit(None, 1) for line in lines if re.split(r"[{ ]", line)[0] in self._used_metrics)

@@ -43,6 +43,12 @@ class Layout:
     keep_last: int = 10
     #: On kubeadm, whether Secrets are encrypted at rest from the start.
     encrypted_at_rest: bool = False
+    #: Whether steps may cut the network. Each host then has a witness, and members on joined hosts have fixed ports.
+    partitions: bool = False
+    #: Whether `recovery.quorumLoss.mode` is Automatic from the start.
+    automatic_restore: bool = False
+    #: Whether members remove a WAL file as soon as they can.
+    short_wal: bool = False
 
     @property
     def clusters(self) -> list[str]:
@@ -62,10 +68,15 @@ class Step:
     mistake: Mistake | None = None
     #: Seeds the choices that can only be made during the run, such as which snapshot to pin.
     seed: int = 0
+    #: The arguments of a partition that begins within this step, if one does.
+    cut: dict[str, Json] = field(default_factory=dict)
 
     def __str__(self) -> str:
-        arguments = [f"{name}={json.dumps(value)}" for name, value in self.arguments.items()]
-        return " ".join([f"{self.cluster}:", self.operation, *arguments, *([f"({self.mistake})"] if self.mistake else [])])
+        arguments, cut = (
+            [f"{name}={json.dumps(value)}" for name, value in part.items()] for part in (self.arguments, self.cut)
+        )
+        words = [f"{self.cluster}:", self.operation, *arguments, *([f"({self.mistake})"] if self.mistake else [])]
+        return " ".join(words + ["with the cut", *cut] * bool(cut))
 
 
 @dataclass(frozen=True)

@@ -10,6 +10,7 @@ from .kubeadm import SPEC_FILE, ControlPlane
 from .ledger import Ledger
 from .plan import Json
 from .support import SetupError, lookup, wait_for
+from .witnesses import Witnesses
 from .world import ALL_IDENTITIES, World
 from .writer import ROOT_PASSWORD
 
@@ -23,6 +24,8 @@ def build(world: World) -> None:
         _build_control_planes(world)
     else:
         _build_managed_sites(world)
+    if world.layout.partitions:
+        world.witnesses = {label: Witnesses(cluster, world.clock) for label, cluster in world.clusters.items()}
 
 
 def backup_policy(world: World, label: str) -> Json:
@@ -55,12 +58,16 @@ def template(world: World, label: str, host: Host) -> Json:
         "backup": {"store": store.spec(), **backup_policy(world, label)},
     }
     if layout.agents:
-        spec["runtime"] = {"hosts": {}}
+        spec["runtime"] = {"hosts": {}, "ports": {}} if layout.partitions else {"hosts": {}}
         if not layout.shortest or world.first_release == "previous":
             spec["tls"] = {}
     # Release 0.1.0 has no default for the TLS that hosts need, or for the WAL archive that a standby needs.
     if layout.standbys and world.first_release == "previous":
         spec["backup"].setdefault("archive", {})
+    if layout.automatic_restore:
+        spec["recovery"]["quorumLoss"]["mode"] = "Automatic"
+    if layout.short_wal:
+        spec["options"] = {"snapshotCount": 10, "extraArgs": ["--max-wals=1"]}
     if layout.auto_bootstrap:
         spec["bootstrap"] = {"mode": "Auto"}
     if layout.encrypted:
@@ -125,7 +132,9 @@ def _build_managed_sites(world: World) -> None:
             ledger = world.clusters["a"].ledger if world.clusters else Ledger(name)
             if not start_controller(world, hosts[0]):
                 raise SetupError(f"the controller of {label} does not start")
-            for number in range(1, layout.replicas + 2) if layout.agents else []:
+            # One host is a spare. With partitions, there is one also after scaling to three members.
+            count = max(layout.replicas, 3 * layout.partitions) + 1
+            for number in range(1, count + 1) if layout.agents else []:
                 hosts.append(world.add_host(f"{label}{number}", world.first_release))
                 if not join(hosts[0], hosts[-1]):
                     raise SetupError(f"{hosts[-1].name} cannot join")

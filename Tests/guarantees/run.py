@@ -106,6 +106,8 @@ def _take(world: World, oracles: Oracles, step: Step) -> None:
     is_read_only = step.operation in _READ_ONLY_OPERATIONS and step.mistake != "interrupted"
     with oracles.quiet.undisturbed(cluster, step.operation) if is_read_only else contextlib.nullcontext():
         operation.perform(attempt)
+    if attempt.partition:
+        attempt.partition.hold()
     if step.mistake == "reverted":
         # Git takes back the step's commit or, if it made none, what its command has set in the spec.
         time.sleep(attempt.random.choice([0, 2, 10]))

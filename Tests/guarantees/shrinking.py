@@ -5,7 +5,7 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Callable
 
-from .plan import Layout, Plan
+from .plan import Json, Layout, Plan
 
 #: Runs the plans, which may be side by side, and returns whether each has the violation.
 Test = Callable[[list[Plan]], list[bool]]
@@ -17,8 +17,8 @@ def _reductions(plan: Plan) -> list[Reduction]:
     def without_step(number: int) -> Reduction:
         return lambda other: dataclasses.replace(other, steps=tuple(s for s in other.steps if s is not plan.steps[number]))
 
-    def without_mistake(number: int) -> Reduction:
-        plain = dataclasses.replace(plan.steps[number], mistake=None)
+    def without(number: int, **defaults: Json) -> Reduction:
+        plain = dataclasses.replace(plan.steps[number], **defaults)
         return lambda other: dataclasses.replace(
             other, steps=tuple(plain if s is plan.steps[number] else s for s in other.steps)
         )
@@ -31,9 +31,10 @@ def _reductions(plan: Plan) -> list[Reduction]:
     numbers = range(len(plan.steps))
     return [
         *map(without_step, numbers),
-        *(without_mistake(number) for number in numbers if plan.steps[number].mistake),
+        *(without(number, mistake=None) for number in numbers if plan.steps[number].mistake),
+        *(without(number, cut={}) for number in numbers if plan.steps[number].cut),
         # Operations apply to one kind of world.
-        *(with_default(name) for name in plan.layout.differences if name != "kubeadm"),
+        *(with_default(name) for name in plan.layout.differences if name not in ("kubeadm", "partitions")),
     ]
 
 

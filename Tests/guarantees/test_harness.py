@@ -10,12 +10,15 @@ from . import surface
 from .campaign import saved_plans
 from .generator import generate
 from .ledger import HEAD, Ledger, Row, Transition, Write
+from .network import PORTS, Cut, firewall
 from .operations import OPERATIONS
+from .oracles.both_sides import served_until, side_by_side
 from .oracles.nothing_disappears import Policy, Snapshot
 from .plan import MISTAKES, Layout, Plan, Step
 from .run import HEAL
 from .shrinking import shrink
 from .support import DAY
+from .witnesses import Acknowledgement
 
 
 class SurfaceTests(unittest.TestCase):
@@ -112,6 +115,54 @@ class PolicyTests(unittest.TestCase):
         self.assertEqual([snapshot.name for snapshot in snapshots if policy.keeps(snapshot, snapshots)], ["1", "2"])
 
 
+class PartitionTests(unittest.TestCase):
+    @staticmethod
+    def acknowledged(cluster_id: int, *times: float) -> list[Acknowledgement]:
+        return [Acknowledgement("a1", "", cluster_id, time, time + 0.5) for time in times]
+
+    def test_two_clusters_serve_side_by_side_if_the_old_one_takes_a_later_write(self) -> None:
+        old, new = self.acknowledged(1, 10, 11), self.acknowledged(2, 20, 21)
+        self.assertIsNone(side_by_side(old + new, fenced_at=0))
+        # A response may be on its way while the new cluster starts.
+        self.assertIsNone(side_by_side(old + new + self.acknowledged(1, 20.4), fenced_at=0))
+        late = self.acknowledged(1, 22)
+        self.assertEqual(side_by_side(old + new + late, fenced_at=0), (late[0], new[0]))
+
+    def test_a_fence_covers_only_the_clusters_before_it(self) -> None:
+        both = self.acknowledged(1, 10) + self.acknowledged(2, 20) + self.acknowledged(1, 22)
+        self.assertIsNone(side_by_side(both, fenced_at=15))
+        self.assertIsNotNone(side_by_side(both + self.acknowledged(3, 30) + self.acknowledged(2, 32), fenced_at=15))
+
+    def test_a_cluster_has_served_only_without_a_pause(self) -> None:
+        self.assertTrue(served_until(self.acknowledged(1, *range(80, 100)), 100))
+        for times in (range(80, 95), range(95, 100), [*range(80, 93), 98, 99], range(101, 120)):
+            self.assertFalse(served_until(self.acknowledged(1, *times), 100), times)
+
+    def test_a_cut_has_one_direction_and_its_ports(self) -> None:
+        cut = Cut(frozenset({"10.0.0.11"}), frozenset({"10.0.0.12"}), "client", "drop")
+        self.assertTrue(cut.blocks("10.0.0.11", "10.0.0.12") and cut.blocks("10.0.0.11", "10.0.0.12", "client"))
+        self.assertFalse(cut.blocks("10.0.0.12", "10.0.0.11") or cut.blocks("10.0.0.11", "10.0.0.12", "agent"))
+        self.assertIn("ip saddr 10.0.0.11 ip daddr 10.0.0.12 tcp dport 2379 drop", firewall("10.0.0.12", [cut]))
+        self.assertEqual(firewall("10.0.0.13", [cut]), firewall("10.0.0.13", []))
+
+    def test_only_layouts_with_partitions_have_cuts_and_every_kind_is_drawn(self) -> None:
+        plans = [generate(seed) for seed in range(400)]
+        cuts = {
+            plan.seed: [step.cut or step.arguments for step in plan.steps if step.cut or step.operation == "partition"]
+            for plan in plans
+        }
+        self.assertEqual([plan.seed for plan in plans if plan.layout.partitions], list(range(0, 400, 4)))
+        self.assertFalse([plan.seed for plan in plans if cuts[plan.seed] and not plan.layout.partitions])
+        drawn = [cut for own in cuts.values() for cut in own]
+        self.assertEqual({cut["ports"] for cut in drawn}, set(PORTS))
+        self.assertEqual({cut["how"] for cut in drawn}, {"drop", "refuse", "mute"})
+        self.assertLessEqual({0, 1, "request"}, {cut.get("begins") for cut in drawn})
+        self.assertLessEqual(
+            {"controller", "leader", "agents", "store", "clients"},
+            {role for cut in drawn for role in cut["one"] + cut["other"]},
+        )
+
+
 class PlanTests(unittest.TestCase):
     def test_a_seed_has_one_plan_which_survives_saving(self) -> None:
         with tempfile.TemporaryDirectory() as directory:
@@ -141,7 +192,8 @@ class PlanTests(unittest.TestCase):
             return plan.layout.copy and "snapshot" in names and has_mistake
 
         steps = [Step("snapshot", seed=1), Step("scale", mistake="twice"), Step("snapshot", seed=2, mistake="hasty")]
-        plan = Plan(Layout(copy=True, replicas=3), (*steps, Step("restore", mistake="stale"), Step("jump")))
+        plan = Plan(Layout(copy=True, replicas=3), (*steps, Step("restore", mistake="stale", cut={"begins": 1}), Step("jump")))
         shrunk = shrink(plan, lambda plans: [fails(candidate) for candidate in plans])
         self.assertEqual(shrunk.layout, Layout(copy=True))
+        self.assertFalse(any(step.cut for step in shrunk.steps))
         self.assertEqual([(step.operation, step.mistake) for step in shrunk.steps], [("snapshot", None), ("restore", "stale")])

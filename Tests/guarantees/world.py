@@ -17,9 +17,11 @@ from .hosts import SHARED, Host, Release, Result, system
 from .kubeadm import ControlPlane
 from .ledger import Ledger, Transition, Write
 from .monitoring import HeartbeatReceiver, Prometheus
+from .network import Network
 from .plan import Json, Layout
 from .stores import Bucket, Directory, Mirror, Store, source_flags
 from .support import Clock, lookup, timestamp
+from .witnesses import Witnesses
 
 #: Seconds that the product has to correct a status, or to bring `check`, the heartbeat and the alerts into agreement.
 STATUS_DEADLINE = 75
@@ -27,6 +29,8 @@ STATUS_DEADLINE = 75
 READ_BACK_DEADLINE = 150
 #: Every age identity that the user has ever had.
 ALL_IDENTITIES = str(SHARED / "secrets/identities")
+#: The description of every fault that is a cut in the network.
+PARTITION = "a partition"
 
 
 @dataclass(frozen=True)
@@ -88,6 +92,9 @@ class World:
         self.timeline_ledgers: dict[str, Ledger] = {}
         #: The control-plane hosts on which `protect` has yet to succeed.
         self.unprotected_hosts: set[str] = set()
+        self.network = Network()
+        #: By cluster. Only a layout with partitions has them.
+        self.witnesses: dict[str, Witnesses] = {}
         self.heartbeats, self.prometheus = HeartbeatReceiver(), Prometheus()
         self.stores: dict[str, Store] = {"a": Bucket("a") if layout.bucket else Directory("a")}
         self.stores |= {name: Directory(name) for name in ("b", "c", "sibling", "copy", "spare")}
@@ -110,7 +117,8 @@ class World:
 
     def add_host(self, name: str, release: Release) -> Host:
         self._host_count += 1
-        return Host(name, self._host_count, self.clock, release)
+        self.network.hosts.append(Host(name, self._host_count, self.clock, release))
+        return self.network.hosts[-1]
 
     @property
     def hosts(self) -> list[Host]:
@@ -160,7 +168,7 @@ class World:
         is_known = self.runs_previous_release or f"{promise}:{rule}" in self._known_faults
         return not is_known and not self.has_reported(promise, rule)
 
-    def insist(self, promise: int, find: Callable[[], tuple[str, str] | None]) -> None:
+    def insist(self, promise: int, find: Callable[[], tuple[str, str] | None], seconds: float = STATUS_DEADLINE) -> None:
         """Reports the rule and the detail that `find` returns, if it still returns that rule at the deadline."""
         first_seen: dict[str, float] = {}
         while problem := find():
@@ -170,7 +178,7 @@ class World:
             if rule not in first_seen:
                 self.log(f"  waiting for the end of {promise}:{rule}: {detail[:200]}")
             disturbed_at = max(store.disturbed_at or 0 for store in self.stores.values())
-            deadline = max(first_seen.setdefault(rule, time.monotonic()) + STATUS_DEADLINE, disturbed_at + READ_BACK_DEADLINE)
+            deadline = max(first_seen.setdefault(rule, time.monotonic()) + seconds, disturbed_at + READ_BACK_DEADLINE)
             if time.monotonic() > deadline:
                 return self.report(promise, rule, detail)
             time.sleep(min(15, 2 + (time.monotonic() - first_seen[rule]) / 2))

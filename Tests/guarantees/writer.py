@@ -53,13 +53,14 @@ def encode(text: str | bytes) -> str:
 class Connection:
     """A connection to a member's JSON gateway. Every failure is an OSError."""
 
-    def __init__(self, url: str, tls: ssl.SSLContext | None) -> None:
-        address = urllib.parse.urlsplit(url)
+    def __init__(self, url: str, tls: ssl.SSLContext | None, source: str | None = None) -> None:
+        self.url = url
+        address, bound = urllib.parse.urlsplit(url), (source, 0) if source else None
         self._headers: dict[str, str] = {}
         self._http = (
-            http.client.HTTPSConnection(address.netloc, timeout=4, context=tls)
+            http.client.HTTPSConnection(address.netloc, timeout=4, source_address=bound, context=tls)
             if address.scheme == "https"
-            else http.client.HTTPConnection(address.netloc, timeout=4)
+            else http.client.HTTPConnection(address.netloc, timeout=4, source_address=bound)
         )
 
     def call(self, path: str, body: Json) -> Json:
@@ -104,6 +105,8 @@ class Writer(threading.Thread):
         self.mismatches: list[str] = []
         #: The etcd cluster IDs that the cluster has left. A member that returns with one is not the cluster any more.
         self.former_ids: set[int] = set()
+        #: The members to use, if any of them runs.
+        self.preferred_urls: set[str] = set()
         self.last_error = ""
         self.is_stopped = False
         self._cluster, self._ledger, self._clock, self._members = cluster, ledger, clock, members
@@ -128,31 +131,38 @@ class Writer(threading.Thread):
         """Makes these changes, or random ones. Returns the write if it was acknowledged."""
         with self._lock:
             try:
-                connection = self._connection or self._connect()
+                connection = self._connect()
                 return self._write(connection, self._draw_changes(connection) if changes is None else changes)
             except OSError as error:
                 self.last_error = str(error)
-                if self._connection:
-                    self._connection.close()
-                self._connection = None
+                self._disconnect()
                 return None
 
     def request(self, path: str, body: Json) -> Json:
         """Sends a request that leaves the ledger's keys alone. Returns None if it fails."""
         with self._lock, contextlib.suppress(OSError):
-            return (self._connection or self._connect()).call(path, body)
+            return self._connect().call(path, body)
         return None
 
     def read(self) -> dict[str, Row] | None:
         """The live rows, after comparing them with the ledger. None if the cluster does not respond."""
         with self._lock, contextlib.suppress(OSError):
-            return self._synchronize(self._connection or self._connect())
+            return self._synchronize(self._connect())
         return None
 
+    def _disconnect(self) -> None:
+        if self._connection:
+            self._connection.close()
+        self._connection = None
+
     def _connect(self) -> Connection:
-        if not (members := self._members()):
+        preferred = self.preferred_urls
+        if self._connection and (not preferred or self._connection.url in preferred):
+            return self._connection
+        self._disconnect()
+        if not (urls := [member.url for member in self._members()]):
             raise OSError("no member is running")
-        connection = Connection(self._random.choice(members).url, self.tls)
+        connection = Connection(self._random.choice([url for url in urls if url in preferred] or urls), self.tls)
         try:
             self._synchronize(connection)
         except OSError:

@@ -1,6 +1,6 @@
 """Everything that a step can do. Importing a module registers its operations."""
 
-from . import commands, control_plane, edits, mishaps, restores, upgrade
+from . import commands, control_plane, edits, mishaps, partitions, restores, upgrade
 from .registry import OPERATIONS
 
-__all__ = ["OPERATIONS", "commands", "control_plane", "edits", "mishaps", "restores", "upgrade"]
+__all__ = ["OPERATIONS", "commands", "control_plane", "edits", "mishaps", "partitions", "restores", "upgrade"]

@@ -15,6 +15,7 @@ from ..kubeadm import ControlPlane
 from ..plan import Step
 from ..provisioning import await_controller
 from ..world import World
+from .cuts import Partition
 
 #: The exit codes of an invalid command, a preview and a refusal.
 UNCHANGED = (2, 3)
@@ -35,6 +36,7 @@ class Attempt:
             others = [other for other in world.clusters.values() if other is not self.intended]
             self.is_astray = not others or self.random.random() < 0.25
             self.cluster = self.intended if self.is_astray else self.random.choice(others)
+        self.partition = Partition(world, self.cluster, step.cut, step.seed) if step.cut else None
 
     @property
     def namespace(self) -> str:
@@ -61,6 +63,11 @@ class Attempt:
         choices = stale if self.mistake == "stale" and stale else current
         return self.random.choice(choices) if choices else None
 
+    def begin_change(self) -> None:
+        """Marks where the step's preparations end, and so from where a partition within it is timed."""
+        if self.partition:
+            self.partition.arm()
+
     def run(self, *words: str, host: Host | None = None, timeout: float = 180) -> Result:
         """Runs the command that changes something. Returns the result that counts: of two, the first that succeeded."""
         cluster = self.cluster
@@ -75,6 +82,7 @@ class Attempt:
 
     def _run_once(self, host: Host, line: list[str], timeout: float) -> Result:
         before = self.cluster.fingerprint()
+        self.begin_change()
         interrupt = (lambda process: self._interrupt(host, process)) if self.mistake == "interrupted" else None
         result = host.run(*line, timeout=timeout, meanwhile=interrupt)
         self._record(line, result)

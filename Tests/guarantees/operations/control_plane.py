@@ -12,7 +12,7 @@ from ..kubeadm import ENCRYPTION_CONFIGURATION, SPEC_FILE, ControlPlane
 from ..ledger import Row
 from ..stores import source_flags
 from ..support import wait_for
-from ..world import ALL_IDENTITIES
+from ..world import ALL_IDENTITIES, PARTITION
 from ..writer import Changes
 from .attempt import Attempt
 from .commands import printed_plan
@@ -116,7 +116,7 @@ def _restore_hosts(attempt: Attempt, target: Target) -> None:
     """Previews the restore on one host, and approves it on each. A tired user adds the flag that a refusal names."""
     world, plane = attempt.world, attempt.control_plane
     hosts = [host for host in plane.hosts if host.is_up]
-    if len(hosts) < len(plane.hosts):
+    if len(hosts) < len(plane.hosts) or world.has_fault(PARTITION):
         return
     was_serving = plane.writer.serves(5)
     preview = attempt.preview("restore-host", *target.flags, host=hosts[0])

@@ -13,7 +13,7 @@ from ..hosts import Result
 from ..ledger import Permit, Row, Transition, Write
 from ..plan import Json
 from ..support import lookup, parse_time, timestamp, wait_for
-from ..world import World
+from ..world import PARTITION, World
 from .attempt import Attempt
 from .commands import printed_plan
 from .edits import add_request, deploy
@@ -100,7 +100,15 @@ def _latest(world: World, cluster: Cluster) -> Target:
         return Target("whatever the previous release restores", lambda change: True, is_open_ended=True)
     store = world.store_of(cluster.stored_object(), "spec.backup.store")
     if cluster.writer.serves(2) and condition(cluster.status(), "Quorate").get("status") == "True":
-        return Target("a restore that loses nothing", lambda change: change.is_lossless, is_open_ended=True)
+        if not world.has_fault(PARTITION):
+            return Target("a restore that loses nothing", lambda change: change.is_lossless, is_open_ended=True)
+        # The quorum may be out of reach by the time that the controller sees the request.
+        stored, witnesses, now = world.latest_write(cluster, store), world.witnesses[cluster.label], world.clock.now()
+        return Target(
+            f"a restore that loses nothing or, without quorum, anything from {stored} on",
+            lambda change: change.is_lossless or (witnesses.fenced_at > now - 1 and change.found.contains(stored)),
+            is_open_ended=True,
+        )
     return replace(at_least(world.latest_write(cluster, store)), is_open_ended=True)
 
 
@@ -175,6 +183,9 @@ def approve(attempt: Attempt, target: Target) -> Result:
         return result
     if cluster.uses_tls:
         cluster.renew_client_certificate()
+    if world.network.cuts:
+        # The application may still be connected to an old member that the controller could not stop.
+        wait_for(lambda: cluster.ledger.transitions[known:], 20)
     is_serving = cluster.writer.serves(30)
     changes = [change for change in cluster.ledger.transitions[known:] if change.cluster == cluster.label]
     if is_serving and not changes and not is_repeated:
@@ -185,10 +196,24 @@ def approve(attempt: Attempt, target: Target) -> Result:
     return result
 
 
+def _note_fence(attempt: Attempt) -> None:
+    """Unless a current status says that there is quorum, the runbook has the user answer for the missing hosts."""
+    world, cluster = attempt.world, attempt.cluster
+    if not (witnesses := world.witnesses.get(cluster.label)):
+        return
+    is_outdated = time.monotonic() - (world.network.changed_at or 0) < 10 or (
+        attempt.partition and attempt.partition.begins == 0
+    )
+    if is_outdated or condition(cluster.status(), "Quorate").get("status") != "True":
+        witnesses.fenced_at = world.clock.now()
+
+
 def _restore(attempt: Attempt, target: Target | None) -> None:
     cluster, way = attempt.cluster, attempt.arguments["way"]
     if not target:
         return
+    if way in ("approve", "git", "plan"):
+        _note_fence(attempt)
     if way == "approve":
         approve(attempt, target)
     elif way == "git":

@@ -5,7 +5,17 @@ from __future__ import annotations
 import random
 
 from ..world import World
-from . import agreement, commands_stay_done, defaults, nothing_disappears, one_writer, points_restore, progress, quiet
+from . import (
+    agreement,
+    both_sides,
+    commands_stay_done,
+    defaults,
+    nothing_disappears,
+    one_writer,
+    points_restore,
+    progress,
+    quiet,
+)
 
 
 class Oracles:
@@ -19,7 +29,12 @@ class Oracles:
     def audit(self, is_final: bool = False) -> None:
         """Checks what must hold after every step, whatever has failed."""
         world = self._world
+        witnessed = [cluster for cluster in world.clusters.values() if cluster.label in world.witnesses]
+        for cluster in witnessed:
+            both_sides.note_fences(world, cluster)
         self._history.check_writes()
+        for cluster in witnessed:
+            both_sides.check(world, cluster, is_final)
         one_writer.check(world)
         commands_stay_done.check(world)
         progress.check_controllers(world)

@@ -6,6 +6,7 @@ That nothing done to one cluster touches another follows from the other oracles,
 from __future__ import annotations
 
 import contextlib
+import functools
 import itertools
 
 from ..cluster import Cluster
@@ -14,19 +15,23 @@ from ..world import World
 from ..writer import Connection
 
 
-def _check_replaced_members(world: World, cluster: Cluster) -> None:
+def _replaced_member(cluster: Cluster) -> tuple[str, str] | None:
     """The members that a restore has replaced must not have a quorum again. The writer would avoid them; a client cannot."""
     replaced = cluster.writer.former_ids - {0}
     for member in [member for member in cluster.members() if replaced and member.host.release == "current"]:
         with contextlib.suppress(OSError), contextlib.closing(Connection(member.url, cluster.writer.tls)) as connection:
             if connection.read()[0] in replaced:
-                world.report(5, "replaced-members-serve", f"{member.name} on {member.host.name} serves an earlier cluster")
+                return "replaced-members-serve", f"{member.name} on {member.host.name} serves an earlier cluster"
+    return None
 
 
 def check(world: World) -> None:
-    # Quorate does not start a control plane's members.
-    for cluster in [] if world.layout.kubeadm else world.clusters.values():
-        _check_replaced_members(world, cluster)
+    # Quorate does not start a control plane's members. During a partition, the witnesses judge what it cannot reach.
+    for cluster in [] if world.layout.kubeadm or world.network.cuts else world.clusters.values():
+        if world.network.changed_at:
+            world.insist(5, functools.partial(_replaced_member, cluster))
+        elif problem := _replaced_member(cluster):
+            world.report(5, *problem)
     for ledger in {cluster.ledger.name: cluster.ledger for cluster in world.clusters.values()}.values():
         # The writes of each etcd cluster, in the order of their first writes.
         terms: dict[tuple[str, int], list[Write]] = {}

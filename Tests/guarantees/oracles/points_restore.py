@@ -18,7 +18,8 @@ from ..world import Restored, World
 class Offer:
     """That a period can be restored from a store. Its ends are kept as printed, because a user types them like that."""
 
-    #: Who offers it: the status, `quorate backups NAME`, or `quorate backups STORE`, called listing.
+    #: Who offers it: the status, `quorate backups NAME`, or `quorate backups STORE`, called listing. The source
+    #: "revisions" stands for the periods that `quorate backups NAME` offers only by revision.
     source: str
     store: Store
     earliest: str
@@ -44,7 +45,7 @@ def _controller_offers(world: World, cluster: Cluster, stored: Json, source: str
                 "earliest": max(period["earliest"], inside["earliest"], key=parse_time),
                 "latest": min(period["latest"], inside["latest"], key=parse_time),
             }
-            for period in report.get("stretches", [])
+            for period in report.get("revisionOnly" if source == "revisions" else "stretches", [])
         ]
     return [
         Offer(source, stores[name], window["earliest"], window["latest"])
@@ -96,7 +97,7 @@ def _try_point(world: World, cluster: Cluster, offer: Offer, moment: str, write:
             is_at_end = write is not None and parse_time(offer.latest) - write.sent_at < TIME_TARGET_SLACK
             if is_at_end or ("--timeline" in restored.errors and not offer.timeline):
                 return None
-            problem = "offered-point-is-refused", f"{subject}: {restored}"
+            problem = f"offered-{'revision' if offer.source == 'revisions' else 'point'}-is-refused", f"{subject}: {restored}"
         elif isinstance(found := identify(cluster, restored), str):
             world.report(1, "restored-data-differs", f"{subject}: {found}")
             return None
@@ -115,6 +116,15 @@ def _try_point(world: World, cluster: Cluster, offer: Offer, moment: str, write:
         return problem if any(other.store is offer.store and other.covers(parse_time(moment)) for other in current) else None
 
     world.insist(1, refusal)
+
+
+def _try_revisions(world: World, cluster: Cluster, offer: Offer) -> None:
+    """Tries the first, the middle and the last write of a period, because a gap may be anywhere in it."""
+    earliest, latest = parse_time(offer.earliest) + 2, parse_time(offer.latest) - TIME_TARGET_SLACK
+    writes = cluster.ledger.acknowledged(cluster.label)
+    inside = [write for write in writes if earliest <= write.sent_at and (write.acknowledged_at or 0) <= latest]
+    for write in dict.fromkeys(inside[:1] + inside[len(inside) // 2 :][:1] + inside[-1:]):
+        _try_point(world, cluster, offer, timestamp(write.sent_at), write)
 
 
 def _try_snapshot(world: World, cluster: Cluster, store: Store, row: Json) -> None:
@@ -140,6 +150,8 @@ def check(
     for store, timelines in listings.items() if is_final else []:
         for offer in _listed_offers(store, timelines)[-2:]:
             _try_point(world, cluster, offer, offer.earliest)
+    for offer in _controller_offers(world, cluster, stored, "revisions")[-3:] if is_final and world.layout.partitions else []:
+        _try_revisions(world, cluster, offer)
     for _ in range(3 if is_final else 2):
         source = draw.choice(["status", "status", "backups", "listing", "snapshot"])
         if source == "snapshot":

@@ -1,0 +1,157 @@
+"""The parts of promises 2, 3, 5 and 6 that need the witnesses, because no single host sees the whole cluster."""
+
+from __future__ import annotations
+
+import itertools
+import re
+
+from ..cluster import Cluster, condition, is_finished
+from ..hosts import Host
+from ..plan import Json
+from ..support import lookup, parse_duration, parse_time, timestamp
+from ..witnesses import Acknowledgement, Witnesses
+from ..world import PARTITION, World
+from .agreement import Problem, verdict
+
+#: Seconds beyond `archive.maxLag` after which a write must be in the store, if backups are called current.
+LAG_SLACK = 15
+#: Seconds beyond `memberLoss.replaceAfter` in which a cluster must be whole. A request to an agent takes 60 s to time out.
+REPAIR_DEADLINE = 210
+#: A cluster that has acknowledged writes throughout this many seconds has not lost its quorum in them.
+SERVING_SECONDS = 10
+
+
+def side_by_side(acknowledgements: list[Acknowledgement], fenced_at: float) -> tuple[Acknowledgement, Acknowledgement] | None:
+    """The last write that an unfenced cluster took after a newer one had acknowledged its first, and that first."""
+    first: dict[int, Acknowledgement] = {}
+    for item in acknowledgements:
+        first.setdefault(item.cluster_id, item)
+    for older, newer in itertools.combinations(first.values(), 2):
+        late = [item for item in acknowledgements if item.cluster_id == older.cluster_id and item.sent_at > newer.received_at]
+        if late and older.received_at > fenced_at:
+            return late[-1], newer
+    return None
+
+
+def served_until(acknowledgements: list[Acknowledgement], time: float) -> bool:
+    """Whether writes were acknowledged up to that time, with no pause long enough for an election to fail."""
+    times = [time - SERVING_SECONDS, *(item.received_at for item in acknowledgements), time]
+    times = sorted(other for other in times if time - SERVING_SECONDS <= other <= time)
+    return all(later - earlier < 3 for earlier, later in itertools.pairwise(times))
+
+
+def _is_automatic(request: Json) -> bool:
+    return bool(re.search(r"-auto-\d+$", request["metadata"]["name"]))
+
+
+def note_fences(world: World, cluster: Cluster) -> None:
+    """Whoever approves the restore of a cluster without quorum has made sure that the missing hosts stay off."""
+    witnesses = world.witnesses[cluster.label]
+    for request in cluster.requests():
+        had_quorum = lookup(request, "status.basis.quorate", lookup(request, "status.hadQuorum"))
+        if had_quorum is False and lookup(request, "spec.approved") and not _is_automatic(request):
+            witnesses.fenced_at = max(witnesses.fenced_at, parse_time(request["metadata"]["creationTimestamp"]))
+
+
+def _check_restores(world: World, cluster: Cluster, witnesses: Witnesses) -> None:
+    acknowledgements = witnesses.acknowledgements[:]
+    if pair := side_by_side(acknowledgements, max([witnesses.fenced_at, *cluster.ledger.fences])):
+        late, first = pair
+        detail = f"{late.host} acknowledged a write to {late.cluster_id:x} {late.sent_at - first.received_at:.0f} s after"
+        world.report(5, "two-clusters-accept-writes", f"{detail} {first.host} had begun to serve {first.cluster_id:x}")
+    for request in filter(_is_automatic, cluster.requests()):
+        requested_at = parse_time(request["metadata"]["creationTimestamp"])
+        if lookup(request, "status.phase") == "Succeeded" and served_until(acknowledgements, requested_at):
+            detail = f"{request['metadata']['name']} was requested at {timestamp(requested_at)}, while clients wrote"
+            world.report(3, "serving-cluster-is-restored", detail)
+
+
+def _cluster_id(status: Json) -> int:
+    return int(status.get("clusterID") or "0", 16)
+
+
+def _serving(world: World, cluster: Cluster, status: Json) -> list[Host]:
+    """The hosts whose members serve the cluster that the status is about."""
+    names = world.witnesses[cluster.label].serving(_cluster_id(status)).values() if _cluster_id(status) else ()
+    return [host for host in cluster.hosts if host.name in names]
+
+
+def _false_loss(world: World, cluster: Cluster) -> Problem:
+    """Hosts that the controller cannot reach at all look like hosts that are down, so they are no evidence."""
+    stored, controller = cluster.stored_object(), cluster.host
+    status, kinds = stored.get("status", {}), ["client"] + ["agent"] * world.layout.agents
+    quorate = condition(status, "Quorate")
+    if "QuorumLost" not in (status.get("phase"), quorate.get("status") == "False" and quorate["reason"]):
+        return None
+    for host in _serving(world, cluster, status):
+        if any(not world.network.blocks(controller, host, kind) for kind in kinds):
+            return "serving-cluster-is-reported-lost", f"{host.name} acknowledges writes, and: {quorate.get('message')}"
+    return None
+
+
+def _stale_backups(world: World, cluster: Cluster) -> Problem:
+    stored = cluster.stored_object()
+    backup, status = lookup(stored, "spec.backup"), stored.get("status", {})
+    store = world.store_of(stored, "spec.backup.store")
+    if not store or not store.can_be_audited or "archive" in backup.get("disable", []) or "standby" in status:
+        return None
+    due = world.clock.now() - parse_duration(lookup(backup, "archive.maxLag", "5s")) - LAG_SLACK
+    overdue = [write for write in cluster.ledger.acknowledged(cluster.label) if (write.acknowledged_at or 0) < due]
+    if not overdue or overdue[-1].cluster_id != _cluster_id(status):
+        return None
+    is_ready = condition(status, "BackupReady").get("status") == "True"
+    if (is_ready or verdict(world, cluster).passes) and not (found := world.latest_write(cluster, store)).contains(overdue[-1]):
+        claim, age = "BackupReady is True" if is_ready else "check passes", world.clock.now() - overdue[-1].sent_at
+        return "backups-are-called-current", f"{claim}; {store.name} has {found}, and not {overdue[-1]} of {age:.0f} s ago"
+    return None
+
+
+def _can_be_whole(world: World, cluster: Cluster, stored: Json) -> bool:
+    """Whether there are enough hosts that reach each other and the controller, with a majority of the members among them."""
+    status, spec = stored["status"], stored["spec"]
+    is_held_back = spec.get("paused") or spec.get("hibernated") or lookup(spec, "runtime.hosts.names") or status.get("alarms")
+    if is_held_back or lookup(status, "rollout.failure") or any(fault.description != PARTITION for fault in world.faults):
+        return False
+    if any(lookup(request, "spec.approved") and not is_finished(request) for request in cluster.requests()):
+        return False
+    voters = [member.get("host") for member in status.get("members", []) if member.get("state") != "Learner"]
+    serving = set(_serving(world, cluster, status))
+    for hosts in itertools.combinations([host for host in cluster.hosts if host.service("agent")], spec["replicas"]):
+        is_cut = any(world.network.blocks(*pair) for pair in itertools.permutations([cluster.host, *hosts], 2))
+        if not is_cut and 2 * sum(host.name in voters and host in serving for host in hosts) > len(voters):
+            return True
+    return False
+
+
+def _missing_members(world: World, cluster: Cluster) -> Problem:
+    stored = cluster.stored_object()
+    if not lookup(stored, "status") or not _can_be_whole(world, cluster, stored):
+        return None
+    status, replicas = stored["status"], stored["spec"]["replicas"]
+    serving = sorted(host.name for host in _serving(world, cluster, status))
+    if len(serving) >= replicas and (world.network.cuts or status.get("readyReplicas") == replicas):
+        return None
+    rule = "spare-host-is-not-used" if world.network.cuts else "cluster-is-not-whole"
+    return rule, f"{serving} serve, of {replicas} members: {condition(status, 'Ready').get('message')}"
+
+
+def _duplicate_member(cluster: Cluster) -> Problem:
+    hosts: dict[str, list[str]] = {}
+    for host in cluster.hosts:
+        for name in cluster.member_directories(host):
+            hosts.setdefault(name, []).append(host.name)
+    return next((("member-is-on-two-hosts", f"{name} is on {on}") for name, on in hosts.items() if len(on) > 1), None)
+
+
+def check(world: World, cluster: Cluster, is_final: bool) -> None:
+    if not world.layout.kubeadm:
+        _check_restores(world, cluster, world.witnesses[cluster.label])
+    if world.network.cuts:
+        world.insist(2, lambda: _false_loss(world, cluster))
+        world.insist(2, lambda: _stale_backups(world, cluster))
+    is_healed = is_final and not any(violation.promise == 6 for violation in world.violations)
+    if world.layout.agents and is_healed:
+        world.insist(5, lambda: _duplicate_member(cluster))
+    if world.layout.agents and (is_healed or world.network.cuts):
+        patience = parse_duration(lookup(cluster.stored_object(), "spec.recovery.memberLoss.replaceAfter", ""))
+        world.insist(6, lambda: _missing_members(world, cluster), patience + REPAIR_DEADLINE)
