@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import threading
-import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
 from .hosts import GATEWAY, Host
 from .monitoring import HEARTBEAT_PORT, METRICS_PORT
+from .support import Clock
 
 #: The ports on which servers listen. Higher ones are those of clients, so a packet shows which side has connected.
 PORTS = {"all": "1-32767", "client": "2379", "peer": "2380", "agent": "7301-7302"}
@@ -66,10 +66,11 @@ def firewall(address: str, cuts: list[Cut]) -> str:
 
 
 class Network:
-    def __init__(self) -> None:
+    def __init__(self, clock: Clock) -> None:
+        self._clock = clock
         self.hosts: list[Host] = []
         self.cuts: list[Cut] = []
-        #: When a cut last began or ended, by `time.monotonic()`. None before the first.
+        #: When a cut last began or ended. None before the first.
         self.changed_at: float | None = None
         self._lock = threading.Lock()
 
@@ -86,6 +87,6 @@ class Network:
 
     def _change(self, cuts: list[Cut]) -> None:
         changed = [host for host in self.hosts if firewall(host.address, cuts) != firewall(host.address, self.cuts)]
-        self.cuts, self.changed_at = cuts, time.monotonic()
+        self.cuts, self.changed_at = cuts, self._clock.now()
         with ThreadPoolExecutor(max(1, len(changed))) as pool:
             list(pool.map(Host.set_firewall, changed, [firewall(host.address, cuts) for host in changed]))

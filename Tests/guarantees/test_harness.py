@@ -12,7 +12,7 @@ from .generator import generate
 from .ledger import HEAD, Ledger, Row, Transition, Write
 from .network import PORTS, Cut, firewall
 from .operations import OPERATIONS
-from .oracles.both_sides import served_until, side_by_side
+from .oracles.both_sides import has_served, side_by_side
 from .oracles.nothing_disappears import Policy, Snapshot
 from .plan import MISTAKES, Layout, Plan, Step
 from .run import HEAL
@@ -134,9 +134,9 @@ class PartitionTests(unittest.TestCase):
         self.assertIsNotNone(side_by_side(both + self.acknowledged(3, 30) + self.acknowledged(2, 32), fenced_at=15))
 
     def test_a_cluster_has_served_only_without_a_pause(self) -> None:
-        self.assertTrue(served_until(self.acknowledged(1, *range(80, 100)), 100))
+        self.assertTrue(has_served(self.acknowledged(1, *range(80, 100)), 90, 100))
         for times in (range(80, 95), range(95, 100), [*range(80, 93), 98, 99], range(101, 120)):
-            self.assertFalse(served_until(self.acknowledged(1, *times), 100), times)
+            self.assertFalse(has_served(self.acknowledged(1, *times), 90, 100), times)
 
     def test_a_cut_has_one_direction_and_its_ports(self) -> None:
         cut = Cut(frozenset({"10.0.0.11"}), frozenset({"10.0.0.12"}), "client", "drop")

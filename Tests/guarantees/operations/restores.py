@@ -201,7 +201,7 @@ def _note_fence(attempt: Attempt) -> None:
     world, cluster = attempt.world, attempt.cluster
     if not (witnesses := world.witnesses.get(cluster.label)):
         return
-    is_outdated = time.monotonic() - (world.network.changed_at or 0) < 10 or (
+    is_outdated = world.clock.now() - (world.network.changed_at or 0) < 10 or (
         attempt.partition and attempt.partition.begins == 0
     )
     if is_outdated or condition(cluster.status(), "Quorate").get("status") != "True":

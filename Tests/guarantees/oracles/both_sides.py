@@ -17,8 +17,10 @@ from .agreement import Problem, verdict
 LAG_SLACK = 15
 #: Seconds beyond `memberLoss.replaceAfter` in which a cluster must be whole. A request to an agent takes 60 s to time out.
 REPAIR_DEADLINE = 210
-#: A cluster that has acknowledged writes throughout this many seconds has not lost its quorum in them.
+#: A cluster that has acknowledged writes throughout this many seconds before a verdict had not lost its quorum.
 SERVING_SECONDS = 10
+#: Seconds for which an election, which is too short for the witnesses to notice, may be reported as a loss of quorum.
+ELECTION_SECONDS = 20
 
 
 def side_by_side(acknowledgements: list[Acknowledgement], fenced_at: float) -> tuple[Acknowledgement, Acknowledgement] | None:
@@ -33,10 +35,9 @@ def side_by_side(acknowledgements: list[Acknowledgement], fenced_at: float) -> t
     return None
 
 
-def served_until(acknowledgements: list[Acknowledgement], time: float) -> bool:
-    """Whether writes were acknowledged up to that time, with no pause long enough for an election to fail."""
-    times = [time - SERVING_SECONDS, *(item.received_at for item in acknowledgements), time]
-    times = sorted(other for other in times if time - SERVING_SECONDS <= other <= time)
+def has_served(acknowledgements: list[Acknowledgement], start: float, end: float) -> bool:
+    """Whether writes were acknowledged throughout a period, with no longer pause than that of one election."""
+    times = [start, *(item.received_at for item in acknowledgements if start <= item.received_at <= end), end]
     return all(later - earlier < 3 for earlier, later in itertools.pairwise(times))
 
 
@@ -61,7 +62,11 @@ def _check_restores(world: World, cluster: Cluster, witnesses: Witnesses) -> Non
         world.report(5, "two-clusters-accept-writes", f"{detail} {first.host} had begun to serve {first.cluster_id:x}")
     for request in filter(_is_automatic, cluster.requests()):
         requested_at = parse_time(request["metadata"]["creationTimestamp"])
-        if lookup(request, "status.phase") == "Succeeded" and served_until(acknowledgements, requested_at):
+        is_replaced = (
+            len({item.cluster_id for item in acknowledgements if item.received_at > requested_at - SERVING_SECONDS}) > 1
+        )
+        has_run = is_replaced and lookup(request, "status.phase") != "Failed"
+        if has_run and has_served(acknowledgements, requested_at - SERVING_SECONDS, requested_at):
             detail = f"{request['metadata']['name']} was requested at {timestamp(requested_at)}, while clients wrote"
             world.report(3, "serving-cluster-is-restored", detail)
 
@@ -78,15 +83,22 @@ def _serving(world: World, cluster: Cluster, status: Json) -> list[Host]:
 
 def _false_loss(world: World, cluster: Cluster) -> Problem:
     """Hosts that the controller cannot reach at all look like hosts that are down, so they are no evidence."""
-    stored, controller = cluster.stored_object(), cluster.host
-    status, kinds = stored.get("status", {}), ["client"] + ["agent"] * world.layout.agents
+    status, controller, kinds = cluster.status(), cluster.host, ["client"] + ["agent"] * world.layout.agents
     quorate = condition(status, "Quorate")
-    if "QuorumLost" not in (status.get("phase"), quorate.get("status") == "False" and quorate["reason"]):
+    is_lost = quorate.get("status") == "False" and quorate["reason"] == "QuorumLost"
+    hosts = _serving(world, cluster, status) if is_lost or status.get("phase") == "QuorumLost" else []
+    if not (
+        reachable := [host.name for host in hosts if any(not world.network.blocks(controller, host, kind) for kind in kinds)]
+    ):
         return None
-    for host in _serving(world, cluster, status):
-        if any(not world.network.blocks(controller, host, kind) for kind in kinds):
-            return "serving-cluster-is-reported-lost", f"{host.name} acknowledges writes, and: {quorate.get('message')}"
-    return None
+    problem = "serving-cluster-is-reported-lost", f"{reachable} acknowledge writes, and: {quorate.get('message')}"
+    # A verdict may be out of date for a while. One that was never true is not waited for.
+    if is_lost and (since := parse_time(quorate["lastTransitionTime"])) > (world.network.changed_at or 0):
+        seen = [item for item in world.witnesses[cluster.label].acknowledgements if item.host in reachable]
+        end = since + ELECTION_SECONDS
+        if end < world.clock.now() and has_served(seen, since - SERVING_SECONDS, end):
+            world.report(2, *problem)
+    return problem
 
 
 def _stale_backups(world: World, cluster: Cluster) -> Problem:
@@ -144,11 +156,11 @@ def _duplicate_member(cluster: Cluster) -> Problem:
 
 
 def check(world: World, cluster: Cluster, is_final: bool) -> None:
-    if not world.layout.kubeadm:
-        _check_restores(world, cluster, world.witnesses[cluster.label])
     if world.network.cuts:
         world.insist(2, lambda: _false_loss(world, cluster))
         world.insist(2, lambda: _stale_backups(world, cluster))
+    if not world.layout.kubeadm:
+        _check_restores(world, cluster, world.witnesses[cluster.label])
     is_healed = is_final and not any(violation.promise == 6 for violation in world.violations)
     if world.layout.agents and is_healed:
         world.insist(5, lambda: _duplicate_member(cluster))
