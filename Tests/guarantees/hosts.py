@@ -117,6 +117,8 @@ class Host:
         #: The `quorate` that is installed. Running processes keep theirs when it changes.
         self.release = release
         self.address = f"10.0.0.{10 + number}"
+        #: The label with which it joins, if any.
+        self.zone = ""
         self._number = number
         self._clock = clock
         self._images = SHARED / "disks" / name

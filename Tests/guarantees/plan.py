@@ -43,7 +43,7 @@ class Layout:
     keep_last: int = 10
     #: On kubeadm, whether Secrets are encrypted at rest from the start.
     encrypted_at_rest: bool = False
-    #: Whether steps may cut the network. Each host then has a witness, and members on joined hosts have fixed ports.
+    #: Whether steps may cut the network. Each host then has a witness, and joined hosts have zones and fixed ports.
     partitions: bool = False
     #: Whether `recovery.quorumLoss.mode` is Automatic from the start.
     automatic_restore: bool = False

@@ -100,7 +100,8 @@ def await_controller(host: Host) -> bool:
 
 def join(controller: Host, host: Host) -> bool:
     token = controller.run("quorate", "host", "token")
-    if token.code or host.run(*shlex.split(token.output), "--join-only").code:
+    label = ["--label", f"zone={host.zone}"] * bool(host.zone)
+    if token.code or host.run(*shlex.split(token.output), *label, "--join-only").code:
         return False
     host.require("systemctl", "enable", "quorate-agent")
     host.sync()
@@ -136,6 +137,8 @@ def _build_managed_sites(world: World) -> None:
             count = max(layout.replicas, 3 * layout.partitions) + 1
             for number in range(1, count + 1) if layout.agents else []:
                 hosts.append(world.add_host(f"{label}{number}", world.first_release))
+                # The spare shares a zone, so the best host for a member can be one that is cut off.
+                hosts[-1].zone = f"zone-{number % 3}" * layout.partitions
                 if not join(hosts[0], hosts[-1]):
                     raise SetupError(f"{hosts[-1].name} cannot join")
         cluster = Cluster(label, name, layout.namespace, hosts, ledger, world.clock, template(world, label, hosts[0]))

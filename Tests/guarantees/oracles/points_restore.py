@@ -119,11 +119,11 @@ def _try_point(world: World, cluster: Cluster, offer: Offer, moment: str, write:
 
 
 def _try_revisions(world: World, cluster: Cluster, offer: Offer) -> None:
-    """Tries the first, the middle and the last write of a period, because a gap may be anywhere in it."""
+    """Tries about eight writes across a period, because a gap may be anywhere in it."""
     earliest, latest = parse_time(offer.earliest) + 2, parse_time(offer.latest) - TIME_TARGET_SLACK
     writes = cluster.ledger.acknowledged(cluster.label)
     inside = [write for write in writes if earliest <= write.sent_at and (write.acknowledged_at or 0) <= latest]
-    for write in dict.fromkeys(inside[:1] + inside[len(inside) // 2 :][:1] + inside[-1:]):
+    for write in inside[:: max(1, len(inside) // 8)]:
         _try_point(world, cluster, offer, timestamp(write.sent_at), write)
 
 
