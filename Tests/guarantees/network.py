@@ -9,7 +9,6 @@ from dataclasses import dataclass
 
 from .hosts import GATEWAY, Host
 from .monitoring import HEARTBEAT_PORT, METRICS_PORT
-from .support import Clock
 
 #: The ports on which servers listen. Higher ones are those of clients, so a packet shows which side has connected.
 PORTS = {"all": "1-32767", "client": "2379", "peer": "2380", "agent": "7301-7302"}
@@ -28,10 +27,6 @@ class Cut:
     ports: str
     #: "drop" loses all packets, and "refuse" resets connections. With "mute", requests arrive and their responses are lost.
     how: str
-
-    def blocks(self, source: str, destination: str, ports: str | None = None) -> bool:
-        """For one kind of port, or for any."""
-        return source in self.sources and destination in self.destinations and (not ports or self.ports in ("all", ports))
 
     def rules(self) -> Iterator[tuple[str, str, str]]:
         """The sender and the receiver of the packets that each rule matches, and the rule."""
@@ -66,16 +61,14 @@ def firewall(address: str, cuts: list[Cut]) -> str:
 
 
 class Network:
-    def __init__(self, clock: Clock) -> None:
-        self._clock = clock
+    def __init__(self) -> None:
         self.hosts: list[Host] = []
         self.cuts: list[Cut] = []
-        #: When a cut last began or ended. None before the first.
-        self.changed_at: float | None = None
         self._lock = threading.Lock()
 
-    def blocks(self, source: Host, destination: Host, ports: str | None = None) -> bool:
-        return any(cut.blocks(source.address, destination.address, ports) for cut in self.cuts)
+    def blocks(self, source: Host, destination: Host) -> bool:
+        """On any port."""
+        return any(source.address in cut.sources and destination.address in cut.destinations for cut in self.cuts)
 
     def add(self, cuts: list[Cut]) -> None:
         with self._lock:
@@ -87,6 +80,6 @@ class Network:
 
     def _change(self, cuts: list[Cut]) -> None:
         changed = [host for host in self.hosts if firewall(host.address, cuts) != firewall(host.address, self.cuts)]
-        self.cuts, self.changed_at = cuts, self._clock.now()
+        self.cuts = cuts
         with ThreadPoolExecutor(max(1, len(changed))) as pool:
             list(pool.map(Host.set_firewall, changed, [firewall(host.address, cuts) for host in changed]))

@@ -12,9 +12,9 @@ from .generator import generate
 from .ledger import HEAD, Ledger, Row, Transition, Write
 from .network import PORTS, Cut, firewall
 from .operations import OPERATIONS
-from .oracles.both_sides import has_served, side_by_side
+from .oracles.both_sides import confirms_fence, has_served, side_by_side
 from .oracles.nothing_disappears import Policy, Snapshot
-from .plan import MISTAKES, Layout, Plan, Step
+from .plan import MISTAKES, Json, Layout, Plan, Step
 from .run import HEAL
 from .shrinking import shrink
 from .support import DAY
@@ -133,6 +133,18 @@ class PartitionTests(unittest.TestCase):
         self.assertIsNone(side_by_side(both, fenced_at=15))
         self.assertIsNotNone(side_by_side(both + self.acknowledged(3, 30) + self.acknowledged(2, 32), fenced_at=15))
 
+    def test_only_a_person_who_knew_that_quorum_was_missing_confirms_a_fence(self) -> None:
+        def confirms(status: Json, name: str = "orders-1", **spec: Json) -> bool:
+            return confirms_fence({"metadata": {"name": name}, "spec": {"approved": True, **spec}, "status": status})
+
+        self.assertTrue(confirms({"hadQuorum": False}))
+        self.assertTrue(confirms({"basis": {"quorate": False}}, target={"revision": 7}))
+        self.assertFalse(confirms({"hadQuorum": False}, target={"revision": 7}))
+        self.assertFalse(confirms({"hadQuorum": False}, "orders-auto-1799412211"))
+        self.assertFalse(confirms({"basis": {"quorate": False}}, approved=False))
+        for status in ({}, {"hadQuorum": True}, {"basis": {"quorate": True}}):
+            self.assertFalse(confirms(status), status)
+
     def test_a_cluster_has_served_only_without_a_pause(self) -> None:
         self.assertTrue(has_served(self.acknowledged(1, *range(80, 100)), 90, 100))
         for times in (range(80, 95), range(95, 100), [*range(80, 93), 98, 99], range(101, 120)):
@@ -140,9 +152,8 @@ class PartitionTests(unittest.TestCase):
 
     def test_a_cut_has_one_direction_and_its_ports(self) -> None:
         cut = Cut(frozenset({"10.0.0.11"}), frozenset({"10.0.0.12"}), "client", "drop")
-        self.assertTrue(cut.blocks("10.0.0.11", "10.0.0.12") and cut.blocks("10.0.0.11", "10.0.0.12", "client"))
-        self.assertFalse(cut.blocks("10.0.0.12", "10.0.0.11") or cut.blocks("10.0.0.11", "10.0.0.12", "agent"))
         self.assertIn("ip saddr 10.0.0.11 ip daddr 10.0.0.12 tcp dport 2379 drop", firewall("10.0.0.12", [cut]))
+        self.assertNotIn("ip saddr 10.0.0.12 ip daddr 10.0.0.11 tcp dport", firewall("10.0.0.11", [cut]))
         self.assertEqual(firewall("10.0.0.13", [cut]), firewall("10.0.0.13", []))
 
     def test_only_layouts_with_partitions_have_cuts_and_every_kind_is_drawn(self) -> None:

@@ -92,7 +92,7 @@ class World:
         self.timeline_ledgers: dict[str, Ledger] = {}
         #: The control-plane hosts on which `protect` has yet to succeed.
         self.unprotected_hosts: set[str] = set()
-        self.network = Network(clock)
+        self.network = Network()
         #: By cluster. Only a layout with partitions has them.
         self.witnesses: dict[str, Witnesses] = {}
         self.heartbeats, self.prometheus = HeartbeatReceiver(), Prometheus()

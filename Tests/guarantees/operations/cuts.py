@@ -118,7 +118,6 @@ class Partition:
 
     def __init__(self, world: World, cluster: Cluster, arguments: dict[str, Json], seed: int) -> None:
         self._world, self._cluster, self._arguments = world, cluster, arguments
-        self.begins: int | str = arguments.get("begins", 0)
         self._random = random.Random(seed)
         self._roles: dict[str, list[str]] = {}
         self._cuts: list[Cut] = []
@@ -135,8 +134,8 @@ class Partition:
         if self._trigger:
             return
         self._find_roles()
-        begins, pool = self.begins, ThreadPoolExecutor(1)
-        if isinstance(begins, str):
+        begins, pool = self._arguments.get("begins", 0), ThreadPoolExecutor(1)
+        if begins == "request":
             agents = [(host, host.service("agent")) for host in self._cluster.hosts]
             self._trigger = pool.submit(
                 self._await_request, [_Tripwire(self._cluster, host, pid) for host, pid in agents if pid]

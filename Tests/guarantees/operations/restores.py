@@ -196,24 +196,10 @@ def approve(attempt: Attempt, target: Target) -> Result:
     return result
 
 
-def _note_fence(attempt: Attempt) -> None:
-    """Unless a current status says that there is quorum, the runbook has the user answer for the missing hosts."""
-    world, cluster = attempt.world, attempt.cluster
-    if not (witnesses := world.witnesses.get(cluster.label)):
-        return
-    is_outdated = world.clock.now() - (world.network.changed_at or 0) < 10 or (
-        attempt.partition and attempt.partition.begins == 0
-    )
-    if is_outdated or condition(cluster.status(), "Quorate").get("status") != "True":
-        witnesses.fenced_at = world.clock.now()
-
-
 def _restore(attempt: Attempt, target: Target | None) -> None:
     cluster, way = attempt.cluster, attempt.arguments["way"]
     if not target:
         return
-    if way in ("approve", "git", "plan"):
-        _note_fence(attempt)
     if way == "approve":
         approve(attempt, target)
     elif way == "git":

@@ -45,13 +45,17 @@ def _is_automatic(request: Json) -> bool:
     return bool(re.search(r"-auto-\d+$", request["metadata"]["name"]))
 
 
+def confirms_fence(request: Json) -> bool:
+    """Whether it approves a plan that was made without quorum, or asks for all that remains of a cluster without quorum."""
+    has_point = lookup(request, "spec.target", {}).keys() - {"latest", "endOfArchive"}
+    had_quorum = lookup(request, "status.basis.quorate", True if has_point else lookup(request, "status.hadQuorum"))
+    return had_quorum is False and bool(lookup(request, "spec.approved")) and not _is_automatic(request)
+
+
 def note_fences(world: World, cluster: Cluster) -> None:
-    """Whoever approves the restore of a cluster without quorum has made sure that the missing hosts stay off."""
     witnesses = world.witnesses[cluster.label]
-    for request in cluster.requests():
-        had_quorum = lookup(request, "status.basis.quorate", lookup(request, "status.hadQuorum"))
-        if had_quorum is False and lookup(request, "spec.approved") and not _is_automatic(request):
-            witnesses.fenced_at = max(witnesses.fenced_at, parse_time(request["metadata"]["creationTimestamp"]))
+    for request in filter(confirms_fence, cluster.requests()):
+        witnesses.fenced_at = max(witnesses.fenced_at, parse_time(request["metadata"]["creationTimestamp"]))
 
 
 def _check_restores(world: World, cluster: Cluster, witnesses: Witnesses) -> None:
@@ -82,21 +86,15 @@ def _serving(world: World, cluster: Cluster, status: Json) -> list[Host]:
 
 
 def _false_loss(world: World, cluster: Cluster) -> Problem:
-    """Hosts that the controller cannot reach at all look like hosts that are down, so they are no evidence."""
-    status, controller, kinds = cluster.status(), cluster.host, ["client"] + ["agent"] * world.layout.agents
-    quorate = condition(status, "Quorate")
+    quorate = condition(status := cluster.status(), "Quorate")
     is_lost = quorate.get("status") == "False" and quorate["reason"] == "QuorumLost"
-    hosts = _serving(world, cluster, status) if is_lost or status.get("phase") == "QuorumLost" else []
-    if not (
-        reachable := [host.name for host in hosts if any(not world.network.blocks(controller, host, kind) for kind in kinds)]
-    ):
+    if not (is_lost or status.get("phase") == "QuorumLost") or not (hosts := _serving(world, cluster, status)):
         return None
-    problem = "serving-cluster-is-reported-lost", f"{reachable} acknowledge writes, and: {quorate.get('message')}"
+    problem = "serving-cluster-is-reported-lost", f"{hosts[0].name} acknowledges writes, and: {quorate.get('message')}"
     # A verdict may be out of date for a while. One that was never true is not waited for.
-    if is_lost and (since := parse_time(quorate["lastTransitionTime"])) > (world.network.changed_at or 0):
-        seen = [item for item in world.witnesses[cluster.label].acknowledgements if item.host in reachable]
-        end = since + ELECTION_SECONDS
-        if end < world.clock.now() and has_served(seen, since - SERVING_SECONDS, end):
+    if is_lost and (since := parse_time(quorate["lastTransitionTime"])) + ELECTION_SECONDS < world.clock.now():
+        seen = [item for item in world.witnesses[cluster.label].acknowledgements if item.cluster_id == _cluster_id(status)]
+        if has_served(seen, since - SERVING_SECONDS, since + ELECTION_SECONDS):
             world.report(2, *problem)
     return problem
 

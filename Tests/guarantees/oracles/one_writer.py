@@ -28,7 +28,7 @@ def _replaced_member(cluster: Cluster) -> tuple[str, str] | None:
 def check(world: World) -> None:
     # Quorate does not start a control plane's members. During a partition, the witnesses judge what it cannot reach.
     for cluster in [] if world.layout.kubeadm or world.network.cuts else world.clusters.values():
-        if world.network.changed_at:
+        if world.layout.partitions:
             world.insist(5, functools.partial(_replaced_member, cluster))
         elif problem := _replaced_member(cluster):
             world.report(5, *problem)
