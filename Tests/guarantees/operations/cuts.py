@@ -187,7 +187,8 @@ class Partition:
         self._random.shuffle(agents)
         agents.sort(key=lambda host: (host.name != leader, host not in used))
         addresses = [host.address for host in agents]
-        self._roles = {
+        # A saved plan may also name a host.
+        self._roles = {host.name: [host.address] for host in cluster.hosts} | {
             "controller": [controller.address],
             "leader": addresses[:1],
             "follower": addresses[1:2],
@@ -216,7 +217,8 @@ class Partition:
         ]
         self._world.network.add(self._cuts)
         names = {host.address: host.name for host in self._world.network.hosts}
-        near, far = (", ".join(sorted(names.get(address, "the test") for address in side)) for side in (one, other))
+        names[GATEWAY] = "the bucket" if "store" in arguments["other"] else "the application"
+        near, far = (", ".join(sorted(names[address] for address in side)) for side in (one, other))
         self._world.log(f"  {near} cannot reach {far or 'anything else'}")
 
     def _flap(self) -> None:
