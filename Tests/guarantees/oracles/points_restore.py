@@ -19,7 +19,7 @@ class Offer:
     """That a period can be restored from a store. Its ends are kept as printed, because a user types them like that."""
 
     #: Who offers it: the status, `quorate backups NAME`, or `quorate backups STORE`, called listing. The source
-    #: "revisions" stands for the periods that `quorate backups NAME` offers only by revision.
+    #: "revision list" stands for the periods that `quorate backups NAME` offers only by revision.
     source: str
     store: Store
     earliest: str
@@ -45,7 +45,7 @@ def _controller_offers(world: World, cluster: Cluster, stored: Json, source: str
                 "earliest": max(period["earliest"], inside["earliest"], key=parse_time),
                 "latest": min(period["latest"], inside["latest"], key=parse_time),
             }
-            for period in report.get("revisionOnly" if source == "revisions" else "stretches", [])
+            for period in report.get("revisionOnly" if source == "revision list" else "stretches", [])
         ]
     return [
         Offer(source, stores[name], window["earliest"], window["latest"])
@@ -97,7 +97,10 @@ def _try_point(world: World, cluster: Cluster, offer: Offer, moment: str, write:
             is_at_end = write is not None and parse_time(offer.latest) - write.sent_at < TIME_TARGET_SLACK
             if is_at_end or ("--timeline" in restored.errors and not offer.timeline):
                 return None
-            problem = f"offered-{'revision' if offer.source == 'revisions' else 'point'}-is-refused", f"{subject}: {restored}"
+            problem = (
+                f"offered-{'revision' if offer.source == 'revision list' else 'point'}-is-refused",
+                f"{subject}: {restored}",
+            )
         elif isinstance(found := identify(cluster, restored), str):
             world.report(1, "restored-data-differs", f"{subject}: {found}")
             return None
@@ -150,7 +153,9 @@ def check(
     for store, timelines in listings.items() if is_final else []:
         for offer in _listed_offers(store, timelines)[-2:]:
             _try_point(world, cluster, offer, offer.earliest)
-    for offer in _controller_offers(world, cluster, stored, "revisions")[-3:] if is_final and world.layout.partitions else []:
+    for offer in (
+        _controller_offers(world, cluster, stored, "revision list")[-3:] if is_final and world.layout.partitions else []
+    ):
         _try_revisions(world, cluster, offer)
     for _ in range(3 if is_final else 2):
         source = draw.choice(["status", "status", "backups", "listing", "snapshot"])
