@@ -97,9 +97,8 @@ def generate(seed: int, steps: int = DEFAULT_STEPS, fixed: dict[str, Json] | Non
         cluster = draw.choice(["a", *layout.clusters])
         mistake = draw.choice(mistakes) if mistakes and not operation.is_mishap and draw.random() < 0.4 else None
         arguments = operation.draw(Draw(draw, layout, cluster, edits))
-        is_cut = (
-            layout.partitions and not operation.is_mishap and network.random() < (0.6 if operation.name in required else 0.2)
-        )
+        is_cut = layout.partitions and not operation.is_mishap
+        is_cut = is_cut and network.random() < (0.6 if operation.name in required else 0.2)
         cut = draw_cut_within_step(network, layout, operation.name) if is_cut else {}
         plan.append(Step(operation.name, cluster, arguments, mistake, draw.randrange(1, 10_000), cut))
     return Plan(layout, tuple(plan), seed)

@@ -187,8 +187,7 @@ class Partition:
         self._random.shuffle(agents)
         agents.sort(key=lambda host: (host.name != leader, host not in used))
         addresses = [host.address for host in agents]
-        # A saved plan may also name a host.
-        self._roles = {host.name: [host.address] for host in cluster.hosts} | {
+        self._roles = {
             "controller": [controller.address],
             "leader": addresses[:1],
             "follower": addresses[1:2],

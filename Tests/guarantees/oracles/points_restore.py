@@ -97,10 +97,8 @@ def _try_point(world: World, cluster: Cluster, offer: Offer, moment: str, write:
             is_at_end = write is not None and parse_time(offer.latest) - write.sent_at < TIME_TARGET_SLACK
             if is_at_end or ("--timeline" in restored.errors and not offer.timeline):
                 return None
-            problem = (
-                f"offered-{'revision' if offer.source == 'revision list' else 'point'}-is-refused",
-                f"{subject}: {restored}",
-            )
+            kind = "revision" if offer.source == "revision list" else "point"
+            problem = f"offered-{kind}-is-refused", f"{subject}: {restored}"
         elif isinstance(found := identify(cluster, restored), str):
             world.report(1, "restored-data-differs", f"{subject}: {found}")
             return None
@@ -153,10 +151,9 @@ def check(
     for store, timelines in listings.items() if is_final else []:
         for offer in _listed_offers(store, timelines)[-2:]:
             _try_point(world, cluster, offer, offer.earliest)
-    for offer in (
-        _controller_offers(world, cluster, stored, "revision list")[-3:] if is_final and world.layout.partitions else []
-    ):
-        _try_revisions(world, cluster, offer)
+    if is_final and world.layout.partitions:
+        for offer in _controller_offers(world, cluster, stored, "revision list")[-3:]:
+            _try_revisions(world, cluster, offer)
     for _ in range(3 if is_final else 2):
         source = draw.choice(["status", "status", "backups", "listing", "snapshot"])
         if source == "snapshot":
