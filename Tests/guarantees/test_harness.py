@@ -190,9 +190,8 @@ class PlanTests(unittest.TestCase):
         self.assertGreater(sum(generate(seed).layout.shortest for seed in range(300)), 150)
 
     def test_saved_plans_can_run_and_name_their_fault(self) -> None:
-        for name, plan in (
-            saved_plans("open") | saved_plans("fixed") | saved_plans("planted") | saved_plans("upgrade")
-        ).items():
+        kinds = ("open", "fixed", "partitions", "planted", "upgrade")
+        for name, plan in (item for kind in kinds for item in saved_plans(kind).items()):
             self.assertTrue(plan.fault and plan.violation, name)
             self.assertLessEqual({step.operation for step in plan.steps}, {*OPERATIONS, HEAL}, name)
 
