@@ -134,7 +134,9 @@ def _printed_remedies(world: World, cluster: Cluster) -> list[str]:
     text = " ".join(" ".join(cluster.quorate(command, cluster.name).text.split()) for command in ("check", "describe"))
     text = text.partition(" Events ")[0].replace(f"quorate -n {cluster.namespace} ", "quorate ")
     remedies = _COMMAND.findall(text)
-    if cluster.members() and condition(status, "Quorate").get("status") != "False":
+    quorate = condition(status, "Quorate")
+    may_be_lost = quorate.get("status") == "False" or (quorate.get("reason") == "Unreachable" and not cluster.writer.serves(2))
+    if cluster.members() and not may_be_lost:
         remedies = [remedy for remedy in remedies if not remedy.startswith("quorate restore")]
     if "bootstrap.mode" in text and lookup(cluster.spec, "bootstrap.mode") != "Auto":
         remedies.insert(0, "bootstrap.mode=Auto")
