@@ -1,6 +1,7 @@
 @testable internal import Backups
 internal import FakeBackupStore
 internal import Platform
+internal import TestSupport
 internal import Testing
 
 @Suite("What each host of an external cluster knows of the others")
@@ -52,6 +53,15 @@ struct HostsViewTests {
         self.move(0, to: "c2", members: Self.members("a"))
         self.run([0], seconds: 20)
         for index in [1, 2] { self.all[index].election = WriterElection() }
+    }
+
+    @Test("The host's report that commit 9b4db5a stored is read whole")
+    func storedReport() throws {
+        let text = TemporaryDirectory.readText(Repository.path("Tests/Project/EndToEndTests/Stored/9b4db5a.owners.json"))
+        try self.files.put(".owners.json", Array(text.utf8), if: .always)
+        let record = try StoreRecord.read(of: "control-plane", in: self.files)
+        #expect(record.otherHosts == [OtherHost(name: "cp2", state: .failing(.secondCluster))])
+        #expect(record.reports.map(\.clusterID) == ["73841b4a9097c907"] && record.reports.first?.members.isEmpty == false)
     }
 
     @Test("Every host says which one cannot take over, and why")
