@@ -218,8 +218,9 @@ def _restore(attempt: Attempt, target: Target | None) -> None:
         chosen = attempt.identifier(f"plan of {cluster.label}", [plan]) or plan
         if way == "cancel":
             attempt.run("restore", cluster.name, "--cancel")
-        elif way == "plan":
-            approve(attempt, _PLANS[chosen])
+        elif way == "plan" and approve(attempt, _PLANS[chosen]).code == 0 and chosen == plan:
+            # A later --approve with the same target repeats the restore of this plan.
+            cluster.approved_restores.append(target.flags)
 
 
 WAYS = ["approve"] * 4 + ["plan"] * 2 + ["git"] * 2 + ["preview", "cancel"]
