@@ -31,7 +31,8 @@ extension BackupCatalog {
                 segments[place].damage?.lostThrough = max(lost, archive.position.index)
             }
             let own = segments.filter(isOwn)
-            segments += archive.summary(after: own).map { [$0] } ?? []
+            let undated = observed.archives.isCurrent ? [] : observed.snapshots?.snapshots ?? []
+            segments += archive.summary(after: own, dating: undated).map { [$0] } ?? []
         }
         if includesSpool, let spool = observed.archive?.spool, spool.clusterID == status.currentTimeline {
             let own = segments.filter { $0.clusterID == spool.clusterID }
@@ -48,14 +49,18 @@ extension BackupCatalog {
 
 extension ArchiveObservation {
     /// What was archived since the store was listed, as one segment; nil if the archive has not been complete yet.
-    fileprivate func summary(after listed: [SegmentSummary]) -> SegmentSummary? {
+    /// - Parameter snapshots: Those that the next listing may date. Until then, each that ends in this segment gets the
+    ///   latest time that it can have, because a restore refuses the time between its start and the mark of its last entry.
+    fileprivate func summary(after listed: [SegmentSummary], dating snapshots: [SnapshotManifest]) -> SegmentSummary? {
         guard let until = self.completeUntil else { return nil }
         // It must not cover what the listing found to be lost.
         let known = listed.map { max($0.last, $0.damage.map { $0.lostThrough ?? self.position.index } ?? 0) }.max() ?? 0
         var summary = SegmentSummary(live: self.clusterID, max(known, self.base.index), self.position.index, name: "1-store")
         summary.addTimes(from: self.runStart, until: until)
-        // The archiver remembers this mark even if the store has lost it since.
-        if let proof = self.proof, proof.index > known { summary.seenAt[proof.index] = proof.time }
+        for index in snapshots.filter({ $0.labels.clusterID == self.clusterID }).map(\.lastEntry)
+        where summary.after < index && index <= summary.last {
+            summary.seenAt[index] = self.runStart.flatMap { $0.index >= index ? min($0.time, until) : nil } ?? until
+        }
         return summary
     }
 }

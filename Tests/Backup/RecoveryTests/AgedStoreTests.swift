@@ -174,16 +174,15 @@ struct AgedStoreTests {
     func retention() throws {
         let store = try AgedStore(segments: Self.segments)
         let mirror = try store.restartAndUpload().mirror
-        var mark: TimeMark?
         let requests = try store.bucket.cost {
-            mark = try mirror.retain(KeptSnapshots(oldest: [SteadyLog.clusterID: 30], since: Timestamp(seconds: 0)))
+            try mirror.retain(KeptSnapshots(oldest: [SteadyLog.clusterID: 30], since: Timestamp(seconds: 0)))
         }
         #expect(try store.bucket.memory.list(AgedStore.folder).first?.name.hasSuffix("000000001f.wal") == true)
-        #expect(mark?.index == 30 && requests <= 45 + 30 + 17)
+        #expect(requests <= 45 + 30 + 17)
 
         let restarted = try store.restartAndUpload().mirror
         let again = try store.bucket.cost {
-            mark = try restarted.retain(KeptSnapshots(oldest: [SteadyLog.clusterID: 30], since: Timestamp(seconds: 0)))
+            try restarted.retain(KeptSnapshots(oldest: [SteadyLog.clusterID: 30], since: Timestamp(seconds: 0)))
         }
         #expect(again <= 12, "with nothing to remove, the first page is enough")
     }

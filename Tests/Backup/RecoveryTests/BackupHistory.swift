@@ -150,7 +150,7 @@ final class BackupHistory {
     func removeOldSegments() throws {
         guard let member = self.member else { return }
         let kept = KeptSnapshots(oldest: [member.clusterID: member.index], since: Timestamp(seconds: 0))
-        _ = try self.mirror.map { try $0.retain(kept) } ?? self.archiver.retain(kept)
+        if let mirror = self.mirror { try mirror.retain(kept) } else { try self.archiver.retain(kept) }
     }
 
     // MARK: The cluster
@@ -264,7 +264,7 @@ final class BackupHistory {
             oldest[UInt64(snapshot.labels.clusterID, radix: 16) ?? 0] = snapshot.contents.raftIndex
         }
         let needed = KeptSnapshots(oldest: oldest, since: kept[0].labels.takenAt)
-        _ = try self.mirror.map { try $0.retain(needed) } ?? self.archiver.retain(needed)
+        if let mirror = self.mirror { try mirror.retain(needed) } else { try self.archiver.retain(needed) }
         self.brokenPromises += self.lost(before, try self.catalog(), since: kept[0].labels.takenAt)
     }
 

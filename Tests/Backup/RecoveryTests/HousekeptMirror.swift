@@ -41,10 +41,8 @@ final class HousekeptMirror {
     }
 
     /// Removes from the store what no kept snapshot needs.
-    /// - Returns: See ``ArchiveHousekeeper/Findings/mark``.
-    func retain(_ kept: KeptSnapshots) throws(ArchiveError) -> TimeMark? {
-        guard let end = self.uploader.end else { return nil }
+    func retain(_ kept: KeptSnapshots) throws(ArchiveError) {
+        guard let end = self.uploader.end else { return }
         try self.housekeeper.retain(kept, end)
-        return self.housekeeper.findings?.mark
     }
 }

@@ -109,7 +109,7 @@ import Testing
         let (lost, next) = (before.closed[1], before.closed[2])
         try self.lose([lost])
         var kept = KeptSnapshots(oldest: [SteadyLog.clusterID: 1], since: Timestamp(seconds: 1_800_000_000))
-        _ = try world.controller.mirror.retain(kept)
+        try world.controller.mirror.retain(kept)
         world.now = world.now + .seconds(3600)
         let sent = world.controller.turn(following: world.log.path, world.now)
         #expect(sent?.base == next.after && world.controller.mirror.loss?.message.contains("(1 closed segments)") == true)
@@ -117,7 +117,7 @@ import Testing
         #expect(try self.bucket.stat(self.folder + before.closed[0].name) != nil)
 
         kept.oldest = [SteadyLog.clusterID: next.last.index]
-        _ = try world.controller.mirror.retain(kept)
+        try world.controller.mirror.retain(kept)
         world.now = world.now + .seconds(3600)
         world.controller.turn(following: world.log.path, world.now)
         let after = try self.catalog

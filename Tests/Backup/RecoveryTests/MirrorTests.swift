@@ -358,14 +358,14 @@ import Testing
             controller.turn(following: log.path, now)
         }
         let kept = KeptSnapshots(oldest: [SteadyLog.clusterID: 20], since: Timestamp(seconds: 1_800_000_000))
-        #expect(try controller.mirror.retain(kept)?.index == 20)
+        try controller.mirror.retain(kept)
         let early = try ArchiveDirectory(directory, disk: try SeenBucket.copy(self.bucket)).catalog()
         #expect(early.start == nil && early.closed.count > 4, "a late request could still write a piece")
         now = now + .seconds(4000)
         self.bucket.advance(by: .seconds(4000))
         try log.write(1, using: &random)
         controller.turn(following: log.path, now)
-        #expect(try controller.mirror.retain(kept)?.index == 20)
+        try controller.mirror.retain(kept)
         let start = try #require(try ArchiveDirectory(directory, disk: try SeenBucket.copy(self.bucket)).catalog().start)
         #expect(start.index > 0 && start.index <= 20)
 

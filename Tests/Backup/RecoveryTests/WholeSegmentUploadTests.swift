@@ -102,7 +102,7 @@ struct WholeSegmentUploadTests {
         try log.write(150, using: &random)
         first.turn(following: log.path, self.start + .seconds(3))
         #expect(first.told == 450 && second.told == 300)
-        _ = try second.mirror.retain(KeptSnapshots(oldest: [SteadyLog.clusterID: 300], since: self.start))
+        try second.mirror.retain(KeptSnapshots(oldest: [SteadyLog.clusterID: 300], since: self.start))
         #expect(self.timeline?.ranges.last?.last == 450)
     }
 

@@ -102,23 +102,7 @@ struct ArchiveHousekeepingTests {
         #expect(try !workers.hasFirstSegment)
         try await workers.write()
         let seen = try #require(await workers.follower.observation)
-        #expect(seen.base.index == 3 && seen.position.index == 13 && seen.proof?.index == 3 && seen.failure == nil)
-    }
-
-    @Test("An archive does not date a snapshot that was taken before it began")
-    func earlierSnapshot() throws {
-        let (disk, now) = (SimulatedDisk(seed: 1), Timestamp(seconds: 1_795_000_000))
-        let location = ArchiveLocation(clusterID: 0xabc, base: 10)
-        let archive = try OpenArchive(
-            beginning: location, after: WALSnapshot(index: 10, term: 1), WALMetadata(nodeID: 7, clusterID: 0xabc), of: "orders",
-            in: "/archive", disk, LogArchiver.Settings(), now)
-        try archive.append([RaftEntry(term: 1, index: 11, data: [])], now)
-        let housekeeper = ArchiveHousekeeper(root: ArchiveRoot("/archive", disk: disk), cluster: "orders", disk: disk)
-        for (index, time) in [(UInt64(3), nil), (11, now)] {
-            let kept = KeptSnapshots(oldest: [0xabc: index], since: now)
-            try housekeeper.retain(kept, ArchiveEnd(location: location, index: 11))
-            #expect(housekeeper.findings?.mark?.time == time)
-        }
+        #expect(seen.base.index == 3 && seen.position.index == 13 && seen.failure == nil)
     }
 
     @Test("Entries are uploaded while a deletion hangs")

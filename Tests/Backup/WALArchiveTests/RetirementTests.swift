@@ -69,7 +69,7 @@ import Testing
         let before = try directory.catalog().closed
         #expect(before.count > 4, "seed \(seed)")
         for index in [UInt64(0), 7, 8, 23, 40, 41, progress.position.index] {
-            let proof = try archiver.retain(Self.kept(index))
+            try archiver.retain(Self.kept(index))
             let comment: Comment = "seed \(seed), entry \(index)"
             let wanted = Set(before.filter { $0.last.index > index }.map(\.name) + [before[before.count - 1].name])
             let catalog = try directory.catalog()
@@ -82,10 +82,6 @@ import Testing
             }
             #expect(Set(names).subtracting(allowed).subtracting(["start.json"]).isEmpty, comment)
             for segment in catalog.closed { try directory.verify(segment) }
-            let marks = try (catalog.closed.map(\.name) + catalog.open).flatMap { try directory.times(of: $0) }
-            let first = try #require(marks.first { $0.index >= index })
-            // An archive dates only the entries that it has, and the first one is entry 1.
-            #expect(proof == (index == 0 ? nil : TimeMark(index: index, time: first.time)), comment)
         }
         // It goes on where it was, now and after a restart.
         let log = try WriteAheadLog.open(Self.log, after: WALSnapshot(), disk: disk, configuration: .small).log
@@ -108,7 +104,7 @@ import Testing
             let (disk, archiver, progress) = try Self.make(seed: seed, entries: 45)
             let start = disk.operationCount
             if let operations { disk.stop(after: start + operations) }
-            _ = try? archiver.retain(Self.kept(index))
+            try? archiver.retain(Self.kept(index))
             return (disk, progress, disk.operationCount - start)
         }
         let total = try remove(stopAfter: nil).2
@@ -122,7 +118,7 @@ import Testing
                 // The next one finishes it.
                 let archiver = LogArchiver(root: Self.root, cluster: "orders", disk: crash.disk, settings: Self.settings)
                 _ = try archiver.round(following: Self.log, now: Timestamp(seconds: 1100))
-                _ = try archiver.retain(Self.kept(index))
+                try archiver.retain(Self.kept(index))
                 #expect(try Self.problem(progress.directory, index, last: last, crash.disk) == nil, comment)
                 let closed = try ArchiveDirectory(progress.directory, disk: crash.disk).catalog().closed
                 #expect(closed.allSatisfy { $0.last.index > index } && !closed.isEmpty, comment)
@@ -136,7 +132,7 @@ import Testing
     @Test func theSweepSeesLostSyncs() throws {
         let (disk, archiver, progress) = try Self.make(seed: 1, entries: 45)
         disk.ignoreSyncs()
-        _ = try archiver.retain(Self.kept(27))
+        try archiver.retain(Self.kept(27))
         let problems = try disk.crashStates().compactMap {
             try Self.problem(progress.directory, 27, last: progress.position.index, $0.disk)
         }
@@ -147,7 +143,7 @@ import Testing
     @Test func whatIsMissingIsTold() throws {
         for removed in ["first", "middle", "start.json"] {
             let (disk, archiver, progress) = try Self.make(seed: 4)
-            _ = try archiver.retain(Self.kept(23))
+            try archiver.retain(Self.kept(23))
             let directory = ArchiveDirectory(progress.directory, disk: disk)
             let closed = try directory.catalog().closed
             let name = removed == "first" ? closed[0].name : removed == "middle" ? closed[1].name : removed
@@ -166,13 +162,13 @@ import Testing
         old.close()
         let (_, archiver, second) = try Self.make(seed: 6, cluster: 0xdef, on: disk, log: "/n/wal", from: 5000)
         let both = KeptSnapshots(oldest: [0xabc: 12, 0xdef: 20], since: Timestamp(seconds: 1011))
-        _ = try archiver.retain(both)
+        try archiver.retain(both)
         #expect(try disk.stat(first.directory) != nil, "a snapshot of that life is kept")
-        _ = try archiver.retain(Self.kept(20, of: 0xdef, since: 1030))
+        try archiver.retain(Self.kept(20, of: 0xdef, since: 1030))
         #expect(try disk.stat(first.directory) != nil, "it was written to after the oldest snapshot was taken")
         let foreign = "\(Self.root)/1-0000000000000000"
         try disk.makeDirectory(foreign)
-        _ = try archiver.retain(Self.kept(20, of: 0xdef, since: 5001))
+        try archiver.retain(Self.kept(20, of: 0xdef, since: 5001))
         #expect(try disk.list(Self.root) == ["1-0000000000000000", String(second.directory.split(separator: "/").last ?? "")])
     }
 
@@ -183,10 +179,10 @@ import Testing
         try #require(try ArchiveDirectory(first.directory, disk: disk).catalog().closed.isEmpty)
         let (_, archiver, _) = try Self.make(seed: 6, cluster: 0xdef, on: disk, log: "/n/wal", from: 5000)
         var kept = Self.kept(20, of: 0xdef, since: 5001)
-        _ = try archiver.retain(kept)
+        try archiver.retain(kept)
         #expect(try disk.stat(first.directory) != nil, "nothing shows whose it is")
         kept.expiredAncestors = [0xabc]
-        _ = try archiver.retain(kept)
+        try archiver.retain(kept)
         #expect(try disk.stat(first.directory) == nil)
     }
 
@@ -210,7 +206,7 @@ import Testing
             KeptSnapshots(oldest: [0xabc: 40, 0xdef: 20], since: Timestamp(seconds: 1040)),
             Self.kept(51, of: 0xdef, since: 5001),
         ] {
-            _ = try archiver.retain(kept)
+            try archiver.retain(kept)
             try Retirement(root: root, cluster: "orders").run(kept, live: live)
             var local: [String: [UInt8]] = [:]
             for archive in try disk.list(Self.root) {

@@ -43,9 +43,14 @@ package final class ArchiveListings: Sendable {
         /// What the archiver had reported when the store was asked.
         var runStart: TimeMark?
         var isPruned = false
+        var reachedSnapshot: String?
 
-        /// Whether retention has removed the first entries since, or the archive has had an outage or a jump of the clock.
-        func isOutdated(by archive: ArchiveObservation, at uptime: Duration) -> Bool {
+        /// Whether, since then, the archive has reached a snapshot, lost its first entries to retention, or had an outage or a
+        /// jump of the clock.
+        func isOutdated(by archive: ArchiveObservation, _ snapshots: [SnapshotManifest], at uptime: Duration) -> Bool {
+            if let undated = self.listing.undatedSnapshot(of: snapshots, in: archive), undated.name != self.reachedSnapshot {
+                return true
+            }
             let own = self.listing.segments.lazy.filter { $0.clusterID == archive.clusterID }
             if archive.base.index > 0, !self.isPruned, own.contains(where: { $0.after == 0 }) { return true }
             guard let start = archive.storedRunStart, start != self.runStart, uptime - self.askedAt >= .seconds(60) else {
@@ -94,7 +99,7 @@ package final class ArchiveListings: Sendable {
             root: places.archives, snapshots: snapshots.map(\.name), clusterID: places.timelineID, loss: archive?.loss,
             storeChanges: archive?.storeChanges ?? 0)
         let (now, state) = (self.clock.uptime(), self.task.state)
-        if let archive, state.running == nil, state.last?.output.isOutdated(by: archive, at: now) == true {
+        if let archive, state.running == nil, state.last?.output.isOutdated(by: archive, snapshots, at: now) == true {
             self.task.invalidate()
         }
         await self.task.startIfDue(for: key, waitingAtMost: limit) { last in
@@ -104,7 +109,8 @@ package final class ArchiveListings: Sendable {
             let found = if last == nil, let limiter = self.limiter { await limiter.run(read) } else { await read() }
             var entry = Entry(
                 key: key, askedAt: now, listing: last?.listing ?? ArchiveListing(), segments: last?.segments ?? [],
-                runStart: archive?.storedRunStart, isPruned: archive?.base.index ?? 0 > 0)
+                runStart: archive?.storedRunStart, isPruned: archive?.base.index ?? 0 > 0,
+                reachedSnapshot: archive?.newestReached(of: snapshots)?.name)
             entry.listing.failure = found?.failure
             guard let found, found.failure == nil else {
                 entry.failures = (last?.key == key ? last?.failures ?? 0 : 0) + 1
@@ -151,7 +157,20 @@ package final class ArchiveListings: Sendable {
     }
 }
 
+extension ArchiveListing {
+    /// The newest snapshot whose last entry has reached the archive since this listing. Only the time mark of that entry tells
+    /// where a recovery window begins. The snapshot's own time is earlier, and a restore refuses the time between the two.
+    func undatedSnapshot(of snapshots: [SnapshotManifest], in archive: ArchiveObservation) -> SnapshotManifest? {
+        let listed = self.segments.lazy.filter { $0.clusterID == archive.clusterID }.map(\.last).max() ?? 0
+        return archive.newestReached(of: snapshots).flatMap { $0.lastEntry > max(listed, archive.base.index) ? $0 : nil }
+    }
+}
+
 extension ArchiveObservation {
+    fileprivate func newestReached(of snapshots: [SnapshotManifest]) -> SnapshotManifest? {
+        snapshots.last { $0.labels.clusterID == self.clusterID && $0.lastEntry <= self.position.index }
+    }
+
     /// The start of the newest run of time marks, once the store has got that far.
     fileprivate var storedRunStart: TimeMark? {
         guard let runStart, let completeUntil, runStart.index <= self.position.index else { return nil }

@@ -24,8 +24,6 @@ package struct ArchiveObservation: Sendable, Hashable {
     package var completeUntil: Timestamp?
     /// The first time mark since the last outage or jump of the clock. The store may not have it yet.
     package var runStart: TimeMark?
-    /// The last entry of the oldest kept snapshot, and when it is first proven to have been there.
-    package var proof: TimeMark?
     /// Why a new archive was begun after an earlier one. Entries between the two are missing.
     package var began: String?
     /// Why archiving is interrupted now.

@@ -28,8 +28,6 @@ final class ArchiveHousekeeper {
         var location: ArchiveLocation
         /// The entry before its first, once older segments are removed or lost.
         var start: LogPosition?
-        /// The last entry of the oldest kept snapshot, and when the archive first saw it.
-        var mark: TimeMark?
         var loss: Loss?
     }
 
@@ -53,8 +51,6 @@ final class ArchiveHousekeeper {
     /// Whether segments that had to stay then may be removable now.
     private var isRetentionDue = false
     private var checkedAt: Timestamp?
-    /// The entry for which no time mark was found, and where the archive ended then. Searching again lists the archive.
-    private var unmarked: (index: UInt64, end: ArchiveEnd)?
     /// The clusters whose archives it has seen being written. A store may be shared with others.
     private var clusterIDs: Set<UInt64> = []
     /// Since when each closed segment that still has pieces has been closed, by its name in the store.
@@ -94,7 +90,6 @@ final class ArchiveHousekeeper {
     private func advanceStart(to start: LogPosition?) {
         guard let start, start.index > self.findings?.start?.index ?? 0 else { return }
         self.findings?.start = start
-        if let mark = self.findings?.mark, mark.index <= start.index { self.findings?.mark = nil }
     }
 
     // MARK: Retention
@@ -103,26 +98,16 @@ final class ArchiveHousekeeper {
     /// - Parameter mayRemove: Asked before each removal. If it refuses, the next call continues.
     func retain(_ kept: KeptSnapshots, _ end: ArchiveEnd, mayRemove: () -> Bool = { true }) throws(ArchiveError) {
         self.follow(end)
-        let (directory, index) = (self.root.directory(end.location), kept.oldest[end.location.clusterID])
-        if self.findings?.mark?.index != index { self.findings?.mark = nil }
+        guard self.retained != kept || self.isRetentionDue, mayRemove() else { return }
         try ArchiveError.wrapping {
-            if self.retained != kept || self.isRetentionDue, mayRemove() {
-                var isRefused = false
-                try Retirement(root: self.root, cluster: self.cluster).run(kept, live: end.location) {
-                    isRefused = isRefused || !mayRemove()
-                    return !isRefused
-                }
-                self.advanceStart(to: try directory.start())
-                self.retained = kept
-                self.isRetentionDue = isRefused
+            var isRefused = false
+            try Retirement(root: self.root, cluster: self.cluster).run(kept, live: end.location) {
+                isRefused = isRefused || !mayRemove()
+                return !isRefused
             }
-            // An archive without the snapshot's last entry would date it by its first mark, which a restore does not.
-            let start = max(end.location.base + 1, self.findings?.start?.index ?? 0)
-            guard let index, start <= index, index <= end.index, self.findings?.mark == nil else { return }
-            if let unmarked, unmarked.index == index, unmarked.end == end { return }
-            let mark = try directory.proof(of: index)
-            self.findings?.mark = mark.map { TimeMark(index: index, time: $0.time) }
-            self.unmarked = mark == nil ? (index, end) : nil
+            self.advanceStart(to: try self.root.directory(end.location).start())
+            self.retained = kept
+            self.isRetentionDue = isRefused
         }
     }
 

@@ -136,14 +136,11 @@ package final class LogArchiver {
 
     /// Removes what no kept snapshot needs: of the archives of the cluster that is followed, and of those of its earlier lives.
     /// For a caller that does everything on one thread. ``LogArchives`` runs retention beside the archiver instead.
-    /// - Returns: The last entry of the oldest kept snapshot of the cluster, and when it is first proven to have been there;
-    ///   nil while that is not known.
-    package func retain(_ kept: KeptSnapshots) throws(ArchiveError) -> TimeMark? {
-        guard let archive = self.archive else { return nil }
+    package func retain(_ kept: KeptSnapshots) throws(ArchiveError) {
+        guard let archive = self.archive else { return }
         let housekeeper = ArchiveHousekeeper(root: self.archives, cluster: self.cluster, disk: self.disk)
         try housekeeper.retain(kept, ArchiveEnd(location: archive.location, index: archive.position.index))
         try ArchiveError.wrapping { try archive.readBase() }
-        return housekeeper.findings?.mark
     }
 
     /// Removes from this machine what a bucket has; see ``ArchiveMirror/safe``. The newest closed segment stays. Does nothing

@@ -72,11 +72,7 @@ actor HousekeepingWorker {
         let housekeeper: ArchiveHousekeeper
         do throws(ArchiveError) { housekeeper = try self.opened().housekeeper } catch { return Report(failure: error) }
         var report = Report()
-        let mark = housekeeper.findings?.mark
-        defer {
-            self.store?.files.releaseBytes()
-            if housekeeper.findings?.mark != mark { self.disk.releasePieces(at: self.route.store.path) }
-        }
+        defer { self.store?.files.releaseBytes() }
         // Neither step depends on the success of the other.
         do throws(ArchiveError) {
             try housekeeper.check(end, kept: self.holds.isHeld(self.route.store.path) ? nil : kept, now: now)
@@ -127,7 +123,6 @@ struct HousekeepingState: Sendable {
             String(findings.location.clusterID, radix: 16) == observation.clusterID
         else { return }
         if let start = findings.start, start.index > observation.base.index { observation.base = start }
-        observation.proof = findings.mark
         observation.loss = findings.loss.map { LostLog(message: $0.message, foundAt: $0.foundAt) }
     }
 }

@@ -56,8 +56,8 @@ actor LogArchiveFollower {
 
     /// A change of any of these gives housekeeping work.
     private struct HousekeepingTrigger: Equatable {
-        /// Its index counts only up to the oldest kept snapshot, whose time mark housekeeping looks up.
-        var end: ArchiveEnd
+        var location: ArchiveLocation
+        var closed: ArchivedSegment?
         var kept: KeptSnapshots?
         var lostSegment: UInt64?
         var newestKeyList: String?
@@ -184,11 +184,9 @@ actor LogArchiveFollower {
 
     private func wakeHousekeeping() {
         let trigger = self.housekeepingTask.map { end, kept in
-            var end = end
-            end.index = min(end.index, kept?.oldest[end.location.clusterID] ?? 0)
-            return HousekeepingTrigger(
-                end: end, kept: kept, lostSegment: self.upload.lostSegment, newestKeyList: self.keyLists?.finished.last?.segment
-            )
+            HousekeepingTrigger(
+                location: end.location, closed: end.closed, kept: kept, lostSegment: self.upload.lostSegment,
+                newestKeyList: self.keyLists?.finished.last?.segment)
         }
         if trigger != self.housekeepingTrigger { self.housekeepingDue.signal() }
         self.housekeepingTrigger = trigger

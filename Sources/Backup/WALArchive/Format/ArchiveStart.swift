@@ -146,17 +146,8 @@ extension ArchiveDirectory {
 
     /// The first mark that proves an entry; nil while there is none.
     package func proof(of index: UInt64) throws(BackupError) -> TimeMark? {
-        // After retention, the oldest snapshot ends in one of the first segments.
-        if let oldest = try self.oldestSegments(), let last = oldest.last, last.index > index,
-            let mark = try self.firstMark(from: index, in: oldest.map(\.description))
-        {
-            return mark
-        }
         let catalog = try self.catalog(.ends(0))
-        return try self.firstMark(from: index, in: (catalog.closedNames + catalog.open).sorted())
-    }
-
-    private func firstMark(from index: UInt64, in names: [String]) throws(BackupError) -> TimeMark? {
+        let names = (catalog.closedNames + catalog.open).sorted()
         // A segment is named after its first entry.
         let first = names.lastIndex { SegmentName($0).map { $0.index <= index } ?? false } ?? 0
         for name in names[first...] {

@@ -70,6 +70,29 @@ struct RecoveryWindowTests {
         #expect(report.revisionOnly == (isPurged ? [] : report.gaps))
     }
 
+    @Test("After a gap it begins no earlier than the time mark of the next snapshot's last entry")
+    func snapshotAfterGap() throws {
+        var (input, start) = try Self.afterOutage(writes: 25)
+        var snapshot = try #require(input.observed.snapshots?.snapshots.first)
+        let (first, marked) = (snapshot.lastEntry, start + .seconds(402))
+        snapshot.name = "after-the-gap"
+        snapshot.number += 1
+        snapshot.contents.raftIndex = first + 40
+        snapshot.labels.takenAt = start + .seconds(401)
+        input.observed.snapshots?.snapshots.append(snapshot)
+        input.observed.archive?.base = LogPosition(index: first + 30, term: 1)
+        input.observed.archives.isCurrent = false
+        #expect(try #require(decide(input).status.backup.recoveryWindow).earliest >= marked)
+
+        var listed = SegmentSummary(
+            directory: "/next", name: "0.wal", clusterID: snapshot.labels.clusterID, after: first + 30, last: first + 50)
+        listed.times = start + .seconds(400)...input.now
+        listed.seenAt = [first + 40: marked]
+        input.observed.archives.segments.append(listed)
+        input.observed.archives.isCurrent = true
+        #expect(decide(input).status.backup.recoveryWindow?.earliest == marked)
+    }
+
     @Test("A new leader keeps it until the store has been listed", arguments: [false, true], [false, true])
     func newLeader(hasSnapshots: Bool, hasArchiver: Bool) throws {
         var (input, start) = try Self.afterOutage(writes: 0)

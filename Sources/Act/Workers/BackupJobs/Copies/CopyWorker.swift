@@ -77,19 +77,13 @@ final class CopyWorker: Sendable {
         /// The snapshots that are damaged in the first store, by name, and when that was found.
         var damaged: [String: (message: String, at: Duration)] = [:]
 
-        /// Asks for a listing once the copy has the time mark at which the recovery window begins, if the listing lacks it.
-        /// A snapshot can arrive before its last entry does. It is then dated by when it was taken, which is earlier than that
-        /// mark, and a restore refuses the time between the two.
+        /// Asks for a listing once the copy has a time mark at which a recovery window may begin, if the listing lacks it.
         mutating func relistIfWindowHasMoved() {
-            guard let reached = self.observation.archive,
-                let oldest = self.observation.snapshots?.snapshots.first(where: { $0.labels.clusterID == reached.clusterID }),
-                oldest.lastEntry <= reached.position.index, oldest.name != self.relistedSnapshot
+            guard let reached = self.observation.archive, let snapshots = self.observation.snapshots?.snapshots,
+                let undated = self.observation.archives.undatedSnapshot(of: snapshots, in: reached),
+                undated.name != self.relistedSnapshot
             else { return }
-            let listed = self.observation.archives.segments.filter { $0.clusterID == reached.clusterID }
-            guard listed.contains(where: { $0.after < oldest.lastEntry }),
-                listed.allSatisfy({ $0.seenAt[oldest.lastEntry] == nil })
-            else { return }
-            self.relistedSnapshot = oldest.name
+            self.relistedSnapshot = undated.name
             self.relistings += 1
         }
     }
