@@ -124,6 +124,20 @@ struct RestoreFenceTests {
         play.expect { $0.isSettled }
     }
 
+    @Test("Old data that returns under the first member's name does not pass for the restored data")
+    func oldDataReturns() throws {
+        var play = Play.onHosts()
+        let id = play.status.clusterID
+        let host = try #require(play.model[memberNamed: "orders-1"]?.place.host)
+        play.requests.restores = [Self.rollback(play)]
+        play.expect { $0.actionNames.contains("Stop") }
+        play.model.cut(host)
+        play.expect { $0.status.operation?.type == .restore && $0.status.clusterID == nil }
+        play.model.cut(host, isCut: false)
+        play.expect { $0.isSettled }
+        #expect(play.actionNames.contains("Restore") && play.status.clusterID != id)
+    }
+
     @Test("A fence is refused where every member can be stopped, because the request is meant for another site")
     func needlessFence() throws {
         var play = Play.onHosts()

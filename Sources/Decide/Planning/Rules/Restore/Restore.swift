@@ -349,7 +349,8 @@ extension RestoreRules {
                 .retire(member: next.name, label: restoration.discardsMembers ? "broken-restore" : restoration.label),
                 why: "The old data is moved aside, never deleted.")
         }
-        // This step is stored before a new place is made. So from here on no place holds old data.
+        if let result = self.avoidOldData(of: restoration.member) { return result }
+        // This step is stored before a new place is made. So from here on the first member's place holds no old data.
         self.state.running?.step = .restore
         self.forgetReplacedCluster(newToken: restoration.token)
         return self.wait("No old data is in the way of the restore.", for: .milliseconds(10))

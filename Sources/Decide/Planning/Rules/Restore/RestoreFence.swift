@@ -107,6 +107,21 @@ extension RestoreRules {
         self.refuse(restore, .sourceNotFenced, "Nothing was restored: \(hazard.cause). \(remedy)")
     }
 
+    /// Gives the first member another name if an unreachable host has old data under its own. Once that host is back, its data
+    /// would pass for the restored data. If no other host is free, the restore waits until it can move that data aside.
+    mutating func avoidOldData(of name: String) -> RuleResult? {
+        guard self.view.abandoned.contains(name) else { return nil }
+        if self.isTaken(name) {
+            let other = self.takeNames(1)[0]
+            self.state.running?.restoration.member = other
+            return nil
+        }
+        let reason = "the host of \(name) does not respond, and no other is available"
+        let isLasting = (self.memory.absences.unreachable[name] ?? .zero) >= Self.slowMemberGrace
+        self.block("Provision \(name)", reason, until: "it responds, or another host joins", isTransient: !isLasting)
+        return self.wait("\(name) is waiting for a host.", for: .seconds(1))
+    }
+
     /// Waits for the restored member once it may have started. Restoring again on another host would make a second cluster.
     mutating func awaitRestoredMember(_ name: String) -> RuleResult? {
         guard self.view.abandoned.contains(name),
