@@ -138,6 +138,22 @@ struct RestoreFenceTests {
         #expect(play.actionNames.contains("Restore") && play.status.clusterID != id)
     }
 
+    @Test("An old majority that returns before the restored member starts is stopped, and is not taken for the new cluster")
+    func oldMajorityReturns() throws {
+        var play = Play.onHosts()
+        let (id, hosts) = (play.status.clusterID, play.followerHosts)
+        for host in hosts { play.model.cut(host) }
+        play.step(for: .seconds(5))
+        play.requests.restores = [Self.rollback(play, isFenced: true)]
+        play.expect { $0.actionNames.contains("Restore") }
+        for host in hosts { play.model.cut(host, isCut: false) }
+        play.actions = []
+        play.expect { $0.actionNames.contains("Start") }
+        #expect(play.actionNames.first == "Stop", "\(play.actionNames)")
+        play.expect { $0.isSettled }
+        #expect(play.status.clusterID != id)
+    }
+
     @Test("A fence is refused where every member can be stopped, because the request is meant for another site")
     func needlessFence() throws {
         var play = Play.onHosts()

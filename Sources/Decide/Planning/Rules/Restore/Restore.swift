@@ -396,6 +396,10 @@ extension RestoreRules {
         self.report(.starting)
         let name = restoration.member
         if let result = self.awaitRestoredMember(name) { return result }
+        let returned = self.view.members.filter { $0.name != name && $0.isRunning && !$0.isUnreachable }.map(\.name)
+        if !returned.isEmpty {
+            return self.act(.stop(members: returned, grace: Self.stopGrace), why: "Old members are back with their hosts.")
+        }
         guard let member = self.view[name], let process = member.process, process.data == .present else {
             self.state.running?.step = .restore
             return self.restoreData(restoration)
@@ -410,7 +414,7 @@ extension RestoreRules {
                 .start(members: [self.memberStart(name, options)]),
                 why: "The restored member is started.")
         }
-        guard self.view.isQuorate, let clusterID = self.view.clusterID else {
+        guard self.view.isQuorate, self.view.leader == name, let clusterID = self.view.clusterID else {
             if let refusal = self.userRefusal {
                 self.block("Restore", "\(name) refuses the controller: \(refusal)", until: self.userRemedy)
             }
