@@ -154,6 +154,22 @@ struct RestoreFenceTests {
         #expect(play.status.clusterID != id)
     }
 
+    @Test("A restored member that the controller cannot reach soon ends the planned disruption", arguments: [true, false])
+    func restoredMemberHidden(isPortOnly: Bool) throws {
+        var play = Play.onHosts()
+        play.requests.restores = [Self.rollback(play)]
+        play.expect { $0.actionNames.contains("Restore") && $0.actionNames.last == "Start" }
+        let place = try #require(play.model.nodes.first?.place)
+        if isPortOnly { play.hiddenClientPorts = [place.name] } else { play.hiddenHosts = [place.host ?? ""] }
+        play.step(for: .seconds(10))
+        #expect(play.status.isDisruptionPlanned)
+        play.step(for: .seconds(35))
+        #expect(!play.status.isDisruptionPlanned, "\(play.status.blocked)")
+        play.hiddenClientPorts = []
+        play.hiddenHosts = []
+        play.expect { $0.isSettled }
+    }
+
     @Test("A fence is refused where every member can be stopped, because the request is meant for another site")
     func needlessFence() throws {
         var play = Play.onHosts()

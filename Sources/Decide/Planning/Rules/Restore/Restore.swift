@@ -415,8 +415,13 @@ extension RestoreRules {
                 why: "The restored member is started.")
         }
         guard self.view.isQuorate, self.view.leader == name, let clusterID = self.view.clusterID else {
+            let patience = Self.slowMemberGrace + DatabaseAllowance(bytes: restoration.sizeBytes).start
             if let refusal = self.userRefusal {
                 self.block("Restore", "\(name) refuses the controller: \(refusal)", until: self.userRemedy)
+            } else if self.memory.progress.idleTime >= patience {
+                self.block(
+                    "Start \(name)", "\(name) runs with the restored data, but the controller cannot confirm that it serves",
+                    until: "it responds as the leader at \(process.place.clientURL)")
             }
             return self.wait("Waiting for the restored member to become the leader.")
         }

@@ -129,7 +129,7 @@ extension RestoreRules {
         else { return nil }
         let reason = "\(name) has the restored data and may be serving, but \(self.unreachable(process.place.host ?? ""))"
         let isLasting = (self.memory.absences.unreachable[name] ?? .zero) >= Self.slowMemberGrace
-        self.block("Restore", reason, until: "it responds, or you stop it and restore again", isTransient: !isLasting)
+        self.block("Start \(name)", reason, until: "it responds, or you stop it and restore again", isTransient: !isLasting)
         return self.wait("\(reason).", for: .seconds(1))
     }
 }
