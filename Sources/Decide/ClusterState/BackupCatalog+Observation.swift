@@ -36,8 +36,9 @@ extension BackupCatalog {
         }
         if includesSpool, let spool = observed.archive?.spool, spool.clusterID == status.currentTimeline {
             let own = segments.filter { $0.clusterID == spool.clusterID }
-            // Before the bucket has told what it has, the spool begins with the snapshots.
-            let after = own.map(\.last).max() ?? 0
+            // Before the bucket has told what it has, the spool begins with the snapshots. After a gap, it begins later
+            // than the store ends.
+            let after = own.map { max($0.last, spool.base) }.max() ?? 0
             var live = SegmentSummary(live: spool.clusterID, after, spool.position.index, name: "2-spool")
             live.addTimes(from: observed.archive?.runStart, until: spool.completeUntil)
             segments.append(live)

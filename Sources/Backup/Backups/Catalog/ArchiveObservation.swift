@@ -89,8 +89,11 @@ package struct SpooledLog: Sendable, Hashable {
     package var end: SpoolEnd?
     /// See ``ArchiveObservation/runStart``.
     package var runStart: TimeMark?
+    /// The index of the entry before the first one of the spool's newest archive.
+    package var base: UInt64
 
-    package init(clusterID: String, position: LogPosition, completeUntil: Timestamp?) {
+    package init(clusterID: String, position: LogPosition, completeUntil: Timestamp?, base: UInt64 = 0) {
+        self.base = base
         self.clusterID = clusterID
         self.position = position
         self.completeUntil = completeUntil

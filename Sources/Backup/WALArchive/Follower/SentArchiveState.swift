@@ -140,7 +140,7 @@ struct SentArchiveState: Sendable {
             seen.disagreementRevision = local?.disagreementRevision ?? .max
         }
         seen.spool = local.map {
-            SpooledLog(clusterID: $0.clusterID, position: $0.position, completeUntil: $0.completeUntil)
+            SpooledLog(clusterID: $0.clusterID, position: $0.position, completeUntil: $0.completeUntil, base: $0.base.index)
         }
         let lacksSince = self.sent == nil ? self.waiting.since(after: 0) : seen.lacksSince
         seen.isSpooling = local != nil && local?.failure == nil

@@ -211,6 +211,10 @@ struct BackupAccountTests {
         #expect(behind.stored?.earliest == behind.window?.earliest && behind.stored?.latest.seconds == now.seconds - 40)
         #expect(behind.unsent == UnsentLog(revisions: 7, seconds: 30))
 
+        var gapped = input
+        gapped.observed.archive?.spool?.base = first + 8
+        #expect(BackupAccount.report(gapped).window?.latest.seconds != now.seconds, "the spool does not continue the bucket")
+
         var unreadable = input
         unreadable.observed.snapshots = nil
         #expect(BackupAccount.report(unreadable).isStoreUnreadable && !behind.isStoreUnreadable)
