@@ -51,6 +51,8 @@ package enum ElectionObservation: Sendable, Hashable {
         /// The uid of the writer's own object.
         package var holder = ""
         package var liveness = Liveness.renewing
+        /// On a standby: whether the writer is renewing its lease, and says there that it sees the cluster with a quorum.
+        package var isQuorumSeenByWriter = false
         package var supportsFailover = true
         package var exclusion: Exclusion?
         package var missedRestores: [MissedRestore] = []

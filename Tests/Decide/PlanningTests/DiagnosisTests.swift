@@ -107,6 +107,25 @@ struct DiagnosisTests {
         #expect(!withoutQuorum.status.members.contains { $0.state == .unknown })
     }
 
+    @Test("Members without a leader are no lost quorum while the writer sees one", arguments: [true, false])
+    func minoritySide(isQuorumSeenByWriter: Bool) {
+        let decision = self.decision {
+            var lease = ElectionObservation.Lease(BackupWriter(uid: "u", term: 1, host: "cp-2", isPassive: true))
+            lease.isQuorumSeenByWriter = isQuorumSeenByWriter
+            $0.cluster.status.backup.writer = lease.writer
+            $0.cluster.status.phase = .quorumLost
+            $0.observed.external?.election = .elected(lease)
+            $0.observed.external?.revision = nil
+            $0.observed.probes[0].status?.leader = 0
+            for index in 1...2 { $0.observed.probes[index].status = nil }
+        }
+        let expected: Condition.Status = isQuorumSeenByWriter ? .unknown : .false
+        #expect(decision.status.conditions[.quorate]?.status == expected)
+        #expect(decision.status.conditions[.available]?.status == expected)
+        #expect(decision.status.conditions[.quorate]?.message.contains("cp-2 reports a quorum") == isQuorumSeenByWriter)
+        #expect((decision.status.phase == .quorumLost) == !isQuorumSeenByWriter)
+    }
+
     @Test("A standby maintains nothing")
     func standby() {
         let decision = self.decision {

@@ -61,6 +61,7 @@ extension ExternalTasks {
             var seen = ElectionObservation.Lease(lease, isPassive: true)
             seen.liveness =
                 state.failure != nil || liveness == .notSeen ? .notSeen : liveness == .expired ? .expired : .renewing
+            seen.isQuorumSeenByWriter = seen.liveness == .renewing && lease.access == .quorum && !lease.isReleased
             role.election = .elected(seen)
         case .excluded(let lease, let current):
             var seen = ElectionObservation.Lease(lease, isPassive: true)

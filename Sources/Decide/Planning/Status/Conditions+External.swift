@@ -36,7 +36,7 @@ extension Conditions {
         guard !self.view.isServing, self.builder.memberHoldingUpQuorum == nil else { return nil }
         if let kept = self.kept(type) { return kept }
         let message = self.builder.externalFailure
-        return self.builder.isLeaderless
+        return self.builder.isExternalQuorumLost
             ? self.make(type, .false, .quorumLost, message) : self.make(type, .unknown, .unreachable, message)
     }
 

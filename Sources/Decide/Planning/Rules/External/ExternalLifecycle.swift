@@ -84,7 +84,7 @@ extension MembershipRules {
         if let member = self.jobs.defragmentingMember {
             return self.wait("\(member) is being defragmented, and serves no requests meanwhile.", for: Self.jobInterval)
         }
-        let isLost = self.isLeaderless && !self.isLossPassing
+        let isLost = self.isExternalQuorumLost && !self.isLossPassing
         if isLost, self.status.phase != .quorumLost { self.event("QuorumLost", self.externalFailure, .warning) }
         self.state.phase = isLost ? .quorumLost : .degraded
         return self.wait(self.externalFailure, for: .seconds(1))
@@ -92,10 +92,19 @@ extension MembershipRules {
 }
 
 extension RuleContext {
+    /// Whether the members in reach have no leader, and no other host reports a quorum among the rest.
+    var isExternalQuorumLost: Bool {
+        self.isLeaderless && self.input.observed.external?.election?.lease?.isQuorumSeenByWriter != true
+    }
+
     /// Why an external cluster is not known to serve, and what to do.
     var externalFailure: String {
-        if self.isLeaderless {
+        if self.isExternalQuorumLost {
             return "No member that responds has a leader. Start the missing members, or check the network between them."
+        }
+        if self.isLeaderless {
+            return "\(self.writerName) reports a quorum, but no member that responds here has a leader. Check the network "
+                + "between this host and the others."
         }
         if let refusal = self.userRefusal {
             return "etcd refuses the credentials: \(refusal). Make sure that \(self.userRemedy)."
