@@ -10,6 +10,7 @@ import TestSupport
 import Testing
 
 @testable import ClusterState
+@testable import ExecutorFixtures
 @testable import WALArchive
 @testable import Workers
 
@@ -409,5 +410,38 @@ struct OrphanFinderTests {
         old.labels.mark(as: "default/prod")
         #expect(await site.refusal(toRemove: old, for: clone, among: [recreated])?.contains("that cluster exists") == true)
         #expect(await site.refusal(toRemove: old, for: clone) == nil)
+    }
+}
+
+@Suite("The deletion of an external cluster's writer")
+struct StoreReleaseTests {
+    @Test("The backups become a predecessor's only if the store lists no other host", arguments: [["a"], ["a", "b"]])
+    func release(hosts: [String]) async throws {
+        let site = Site()
+        var cluster = try site.cluster("default/cp", store: "{directory: {path: /mnt/store}}")
+        cluster.spec.external = ExternalSpec()
+        cluster.status.backup.writer = BackupWriter(uid: cluster.metadata.uid, term: 0, host: "a", isPassive: false)
+        try await site.backUp(cluster)
+        let paths = ClusterPaths(cluster)
+        let owner = paths.snapshotOwner
+        let files = DirectoryFiles(path: paths.backups.path, disk: site.disk)
+        for host in hosts {
+            var lease = WriterLease(owner: StoreWriter(cluster: owner.key, uid: owner.uid), holder: host, host: host)
+            lease.access = .quorum
+            var candidate = WriterElection.Candidate(lease, role: nil)
+            candidate.cluster = ClusterFingerprint(clusterID: "c1")
+            var election = WriterElection()
+            try election.step(candidate, in: files, at: .zero)
+        }
+        let others: [String] = try StoreRecord.read(of: owner.key, in: files).otherHosts.map(\.name)
+        try #require(others == Array(hosts.dropFirst()))
+
+        let store = site.store(at: paths.backups.path)
+        let environment = StoreEnvironment(
+            store: { _ in store }, buckets: nil, archives: LogArchives(disk: site.disk, clock: site.clock), disk: site.disk)
+        let access = StoreAccess(environment, workers: WorkerGroup(Scheduler(clock: site.clock, isInline: true))) { _ in }
+        try await access.releaseStore(of: cluster, paths, LifecycleMembers())
+        let marks: [String] = try await store.list().snapshots.map(\.labels.uid)
+        #expect(marks == [others.isEmpty ? owner.key : owner.uid])
     }
 }
