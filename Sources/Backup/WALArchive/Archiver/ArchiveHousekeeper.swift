@@ -131,7 +131,6 @@ final class ArchiveHousekeeper {
         }
         self.checkedAt = now
         self.isRetentionDue = true
-        self.unmarked = nil
     }
 
     private func check(
