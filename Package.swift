@@ -289,6 +289,9 @@ let settings: [SwiftSetting] =
         .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
         .enableUpcomingFeature("InferIsolatedConformances"),
         .strictMemorySafety(),
+        // Keeps LLVM from removing a store because another basic block overwrites it. In an async function, Swift 6.3 does so
+        // even if that block never runs: `do { return (key, try await value()) } catch { return (key, nil) }` loses its key.
+        .unsafeFlags(["-Xllvm", "-dse-memoryssa-otherbb-cost=1000"], .when(configuration: .release)),
     ] + (Context.environment["CI"] == nil ? [] : [.treatAllWarnings(as: .error)])
 
 @MainActor func target(_ module: Module, in directory: String) -> Target {
