@@ -14,7 +14,7 @@ from .operations.fields import resolve
 from .oracles.progress import unhealthy
 from .provisioning import await_controller, join
 from .support import assign, lookup
-from .world import World
+from .world import ALL_IDENTITIES, World
 
 #: Seconds after the last remedy by which everything must be healthy.
 DEADLINE = 130
@@ -156,6 +156,8 @@ def _printed_remedies(world: World, cluster: Cluster) -> list[str]:
     remedies += [f"quorate backups {cluster.name} --unpin {name}" for name in unusable]
     if "spec.standby is removed" in text:
         remedies.append("standby=")
+    if "no identity in" in text and "matches a recipient" in text:
+        remedies.append(f"backup.encryption.identityFile={ALL_IDENTITIES}")
     if "hostFiles" in text and isinstance(cluster, ControlPlane):
         remedies.append("external.hostFiles=/etc/kubernetes")
     # The manual's way back from a lost site.

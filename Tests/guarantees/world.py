@@ -278,10 +278,10 @@ class World:
         has_failed = result.code and "the files were written" not in result.errors
         return result if has_failed else Restored(Database(directory / "db"), directory / "files")
 
-    def latest_write(self, cluster: Cluster, store: Store | None) -> Write:
+    def latest_write(self, cluster: Cluster, store: Store | None, *flags: str) -> Write:
         """The last write that a store has, or no data if nothing can be restored from it."""
         if store and store.can_be_audited:
-            restored = self.restore_elsewhere(cluster, store.location(cluster.prefix))
+            restored = self.restore_elsewhere(cluster, store.location(cluster.prefix), *flags)
             if isinstance(restored, Restored) and isinstance(write := cluster.ledger.identify(restored.database.rows), Write):
                 return write
         return cluster.ledger.empty

@@ -41,6 +41,16 @@ package enum ElectionObservation: Sendable, Hashable {
         }
     }
 
+    /// What the backup store says of a quorum that another protected host may reach.
+    package enum QuorumElsewhere: Sendable, Hashable {
+        /// The writer is renewing its lease, and reports one there.
+        case reported
+        /// Another host had one when it last reported. If it still does, it soon renews the lease or takes it over.
+        case possible
+        /// There are other hosts, and the store does not respond.
+        case unreadable
+    }
+
     package struct Lease: Sendable, Hashable {
         /// What a standby has seen of the writer.
         package enum Liveness: Sendable, Hashable {
@@ -51,8 +61,8 @@ package enum ElectionObservation: Sendable, Hashable {
         /// The uid of the writer's own object.
         package var holder = ""
         package var liveness = Liveness.renewing
-        /// On a standby: whether the writer is renewing its lease, and says there that it sees the cluster with a quorum.
-        package var isQuorumSeenByWriter = false
+        /// Nil if the backup store shows no other host that could reach a quorum.
+        package var quorumElsewhere: QuorumElsewhere?
         package var supportsFailover = true
         package var exclusion: Exclusion?
         package var missedRestores: [MissedRestore] = []

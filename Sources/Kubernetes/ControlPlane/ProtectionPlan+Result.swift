@@ -66,7 +66,7 @@ extension ProtectionPlan {
         let arguments = shellCommand(access)
         let restore = rebuildsHost ? "restore-host" : "restore-files --snapshot-file restored.db --host-files host-files"
         var lines = [role ?? "This host writes the backups."] + [limitation].compactMap(\.self)
-        lines += self.metricsAddress.map { ["Prometheus can scrape this host at http://\($0)/metrics."] } ?? []
+        lines += self.metricsAddress.map { ["This host serves metrics for Prometheus on \($0)."] } ?? []
         lines += ["", "Keep these outside of the cluster. Without them, nothing can be restored after the loss of its hosts:"]
         lines += (kept + ["this command, to run beside them on a new host after such a loss:"]).map { "  - \($0)" }
         lines += [

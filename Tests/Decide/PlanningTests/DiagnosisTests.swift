@@ -107,23 +107,33 @@ struct DiagnosisTests {
         #expect(!withoutQuorum.status.members.contains { $0.state == .unknown })
     }
 
-    @Test("Members without a leader are no lost quorum while the writer sees one", arguments: [true, false])
-    func minoritySide(isQuorumSeenByWriter: Bool) {
-        let decision = self.decision {
-            var lease = ElectionObservation.Lease(BackupWriter(uid: "u", term: 1, host: "cp-2", isPassive: true))
-            lease.isQuorumSeenByWriter = isQuorumSeenByWriter
-            $0.cluster.status.backup.writer = lease.writer
-            $0.cluster.status.phase = .quorumLost
-            $0.observed.external?.election = .elected(lease)
-            $0.observed.external?.revision = nil
-            $0.observed.probes[0].status?.leader = 0
-            for index in 1...2 { $0.observed.probes[index].status = nil }
+    @Test(
+        "Members without a leader are no lost quorum while another host may reach one",
+        arguments: [nil, .reported, .possible, .unreadable] as [ElectionObservation.QuorumElsewhere?], [20, 70])
+    func minoritySide(elsewhere: ElectionObservation.QuorumElsewhere?, seconds: Int) {
+        var input = DecisionInput(
+            cluster: self.cluster, requests: Requests(), observed: self.observed, memory: ClusterMemory(), now: self.now,
+            zones: [:])
+        var lease = ElectionObservation.Lease(BackupWriter(uid: "u", term: 1, host: "cp-2", isPassive: true))
+        lease.quorumElsewhere = elsewhere
+        input.cluster.status.backup.writer = lease.writer
+        input.observed.external?.election = .elected(lease)
+        input.observed.external?.revision = nil
+        input.observed.probes[0].status?.leader = 0
+        for index in 1...2 { input.observed.probes[index].status = nil }
+        var decision = decide(input)
+        for _ in 0..<seconds {
+            input.cluster.status = decision.status
+            input.memory = decision.memory
+            input.now = input.now + .seconds(1)
+            decision = decide(input)
         }
-        let expected: Condition.Status = isQuorumSeenByWriter ? .unknown : .false
+        let isLost = elsewhere == nil || elsewhere == .possible && seconds == 70
+        let expected: Condition.Status = isLost ? .false : .unknown
         #expect(decision.status.conditions[.quorate]?.status == expected)
         #expect(decision.status.conditions[.available]?.status == expected)
-        #expect(decision.status.conditions[.quorate]?.message.contains("cp-2 reports a quorum") == isQuorumSeenByWriter)
-        #expect((decision.status.phase == .quorumLost) == !isQuorumSeenByWriter)
+        #expect(decision.status.conditions[.quorate]?.message.contains("cp-2 reports a quorum") == (elsewhere == .reported))
+        #expect((decision.status.phase == .quorumLost) == isLost)
     }
 
     @Test("A standby maintains nothing")

@@ -110,7 +110,11 @@ def _stale_backups(world: World, cluster: Cluster) -> Problem:
     if not overdue or overdue[-1].cluster_id != _cluster_id(status):
         return None
     is_ready = condition(status, "BackupReady").get("status") == "True"
-    if (is_ready or verdict(world, cluster).passes) and not (found := world.latest_write(cluster, store)).contains(overdue[-1]):
+    if not is_ready and not verdict(world, cluster).passes:
+        return None
+    # Until a rollback is accepted, a restore has to name its timeline.
+    flags = ["--timeline", status["timelineID"]] if status.get("rollbackID") else []
+    if not (found := world.latest_write(cluster, store, *flags)).contains(overdue[-1]):
         claim, age = "BackupReady is True" if is_ready else "check passes", world.clock.now() - overdue[-1].sent_at
         return "backups-are-called-current", f"{claim}; {store.name} has {found}, and not {overdue[-1]} of {age:.0f} s ago"
     return None

@@ -61,7 +61,9 @@ extension ExternalTasks {
             var seen = ElectionObservation.Lease(lease, isPassive: true)
             seen.liveness =
                 state.failure != nil || liveness == .notSeen ? .notSeen : liveness == .expired ? .expired : .renewing
-            seen.isQuorumSeenByWriter = seen.liveness == .renewing && lease.access == .quorum && !lease.isReleased
+            if lease.access == .quorum, !lease.isReleased {
+                seen.quorumElsewhere = liveness == .renewing ? .reported : .possible
+            }
             role.election = .elected(seen)
         case .excluded(let lease, let current):
             var seen = ElectionObservation.Lease(lease, isPassive: true)
@@ -74,6 +76,11 @@ extension ExternalTasks {
         }
         if var seen = role.election?.lease {
             seen.add(state.election.hosts, on: self.host, isCurrent: role.failure == nil)
+            if seen.quorumElsewhere == nil, state.election.hosts.otherHosts.contains(where: { $0.state == .ready }) {
+                seen.quorumElsewhere = .possible
+            }
+            let waited = self.elections.state.running.map { self.stores.clock.uptime() - $0.uptime } ?? .zero
+            if seen.quorumElsewhere != nil, state.failure != nil || waited > .seconds(10) { seen.quorumElsewhere = .unreadable }
             role.election = .elected(seen)
         }
         return role

@@ -205,7 +205,8 @@ extension Problem {
     package static let storeDenied = Problem(
         finding: "StoreDenied", .unknown, in: .unreadable,
         meaning: "The credentials, the [IAM policy](backup-stores.md#iam-policy) or the clock is wrong.",
-        remedy: Self.advise("Allow the controller to list, read, write and delete there, and check its clock."))
+        remedy: Self.advise(
+            "Check the credentials and the clock, and allow the controller to list, read, write and delete there."))
     package static let storeFull = Problem(
         finding: "StoreFull", .unknown, in: .unreadable,
         meaning: "The store has no space. Free some, or shorten the retention.",

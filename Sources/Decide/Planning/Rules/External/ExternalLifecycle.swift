@@ -92,9 +92,19 @@ extension MembershipRules {
 }
 
 extension RuleContext {
-    /// Whether the members in reach have no leader, and no other host reports a quorum among the rest.
+    /// How long a standby that reaches a quorum needs to take over from a writer that does not, and to be seen renewing.
+    private static let takeoverTime = Duration.seconds(60)
+
+    /// Whether the members in reach have no leader, and no other protected host may reach a quorum among the rest.
     var isExternalQuorumLost: Bool {
-        self.isLeaderless && self.input.observed.external?.election?.lease?.isQuorumSeenByWriter != true
+        guard self.isLeaderless else { return false }
+        let wasLost = self.cluster.status.phase == .quorumLost
+        switch self.input.observed.external?.election?.lease?.quorumElsewhere {
+        case nil: return true
+        case .reported?: return false
+        case .possible?: return wasLost || self.memory.absences.quorum ?? .zero >= Self.takeoverTime
+        case .unreadable?: return wasLost
+        }
     }
 
     /// Why an external cluster is not known to serve, and what to do.
@@ -102,9 +112,14 @@ extension RuleContext {
         if self.isExternalQuorumLost {
             return "No member that responds has a leader. Start the missing members, or check the network between them."
         }
-        if self.isLeaderless {
-            return "\(self.writerName) reports a quorum, but no member that responds here has a leader. Check the network "
-                + "between this host and the others."
+        if self.isLeaderless, let elsewhere = self.input.observed.external?.election?.lease?.quorumElsewhere {
+            let others =
+                switch elsewhere {
+                case .reported: "\(self.writerName) reports a quorum."
+                case .possible: "Another host may still reach a quorum, which the backup store shows within a minute."
+                case .unreadable: "The backup store does not respond, so it cannot show whether other hosts reach a quorum."
+                }
+            return "\(others) No member that responds here has a leader. Check the other hosts, and the network to them."
         }
         if let refusal = self.userRefusal {
             return "etcd refuses the credentials: \(refusal). Make sure that \(self.userRemedy)."
