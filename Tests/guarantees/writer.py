@@ -150,6 +150,11 @@ class Writer(threading.Thread):
             return self._synchronize(self._connect())
         return None
 
+    def read_from(self, source: str, url: str) -> None:
+        """Compares the live rows with the ledger from another address, for when the application's own is cut off."""
+        with self._lock, contextlib.suppress(OSError), contextlib.closing(Connection(url, self.tls, source=source)) as other:
+            self._synchronize(other)
+
     def _disconnect(self) -> None:
         if self._connection:
             self._connection.close()

@@ -8,6 +8,7 @@ import json
 from dataclasses import dataclass, field, replace
 
 from ..cluster import Cluster, is_finished
+from ..hosts import WITNESS
 from ..ledger import Transition
 from ..plan import Json
 from ..stores import Store
@@ -97,7 +98,9 @@ class History:
         for cluster in world.clusters.values():
             # Read before the transitions, so that no restore ends between the two.
             is_idle = bool(cluster.pending_permits) and self._has_no_restore(cluster)
-            cluster.writer.read()
+            if cluster.writer.read() is None and cluster.label in world.witnesses:
+                for url in list(world.witnesses[cluster.label].serving(seconds=3))[:1]:
+                    cluster.writer.read_from(WITNESS, url)
             for mismatch in cluster.writer.mismatches[:1]:
                 world.report(3, "live-data-differs", f"{cluster.label}: {mismatch}")
             for change in cluster.ledger.transitions[:]:
