@@ -93,7 +93,7 @@ extension MembershipRules {
 
 extension RuleContext {
     /// How long a standby that reaches a quorum needs to take over from a writer that does not, and to be seen renewing.
-    private static let takeoverTime = Duration.seconds(60)
+    private static var takeoverTime: Duration { .seconds(60) }
 
     /// Whether the members in reach have no leader, and no other protected host may reach a quorum among the rest.
     var isExternalQuorumLost: Bool {
