@@ -118,7 +118,7 @@ package struct Protection: Sendable {
         try await blocking {
             let unit = try ProtectionService.unit(on: self.system)
             try ProtectionService.checkMetrics(at: self.request.metricsAddress, unit: unit)
-            var plan = try self.plan(isProvisional: isProvisional)
+            var plan = try self.plan(running: running, isProvisional: isProvisional)
             let clusters = [plan.cluster, plan.effective] + self.host.otherClusters + (running ?? []).map(\.effective)
             var confinement: ServiceConfinement?
             if let managed = clusters.first(where: { $0.spec.external == nil }) {
@@ -131,7 +131,7 @@ package struct Protection: Sendable {
         }
     }
 
-    private func plan(isProvisional: Bool) throws -> ProtectionPlan {
+    private func plan(running: [EtcdCluster]?, isProvisional: Bool) throws -> ProtectionPlan {
         let draft = try ProtectionPlan.draft(self.request, self.host)
         let (specPath, keyPath) = (ProtectionPlan.path("yaml", of: draft), ProtectionPlan.identityPath(of: draft))
         if self.host.spec == nil, try self.system.exists(specPath) {
@@ -150,6 +150,7 @@ package struct Protection: Sendable {
             identity: identity,
             controlPlane: HostFiles.readWithNamedFiles(self.host.hostFiles, host: "", on: self.system.disk).files,
             missing: [], hasPolicyKey: key != nil)
+        local.isClusterKnown = running?.contains { $0.metadata.name == self.name } ?? false
         if case .inherited(let spec) = store.policy {
             let buckets = (spec.backup?.copies ?? []).compactMap(\.store.s3)
             let named =

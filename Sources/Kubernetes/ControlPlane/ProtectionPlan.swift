@@ -15,6 +15,8 @@ package struct ProtectionPlan: Sendable {
         /// The paths that the stored policy names, and that this host does not have.
         var missing: [String]
         var hasPolicyKey: Bool
+        /// False if the controller does not respond, or has deleted the cluster, as on a retired host.
+        var isClusterKnown = true
     }
 
     private let request: ProtectionRequest
@@ -73,10 +75,15 @@ package struct ProtectionPlan: Sendable {
         if !request.recipients.isEmpty {
             cluster.spec.backup?.encryption = BackupEncryptionSpec(recipients: request.recipients)
         }
-        // The controller does not re-create a deleted cluster from an unchanged file, and a failed run deletes it.
-        cluster.metadata.annotations["created-by"] = "quorate protect at \(host.time)"
+        cluster.metadata.annotations[Self.stampAnnotation] = Self.stamp(on: host)
         return cluster
     }
+
+    /// Makes each run's spec differ. The controller does not re-create a deleted cluster from an unchanged file, and both a
+    /// failed run and the retirement of a host delete it.
+    private static let stampAnnotation = "created-by"
+    private static let stampPrefix = "quorate protect at "
+    private static func stamp(on host: ProtectionHost) -> String { "\(self.stampPrefix)\(host.time)" }
 
     /// - Parameter newIdentity: Used if neither the user, the host nor the store has a key.
     init(
@@ -96,7 +103,7 @@ package struct ProtectionPlan: Sendable {
         try self.choosePolicy(store, local, newIdentity: newIdentity)
         try self.addIdentities(to: local.identity)
         try self.addBucketFiles()
-        try self.addSpec()
+        try self.addSpec(renewsStamp: !local.isClusterKnown)
         let listed = self.effective.spec.external?.hostFiles ?? []
         let unlisted = host.hostFiles.filter { path in !listed.contains { HiddenPaths.isWithin(path, $0) } }
         if !unlisted.isEmpty { self.warnings.append("Add to spec.external.hostFiles: \(unlisted.joined(separator: ", "))") }
@@ -326,7 +333,7 @@ package struct ProtectionPlan: Sendable {
         self.cluster.spec.backup?.store.s3 = bucket
     }
 
-    private mutating func addSpec() throws(CommandError) {
+    private mutating func addSpec(renewsStamp: Bool) throws(CommandError) {
         guard var spec = self.host.spec else {
             let text =
                 self.inheritsPolicy
@@ -345,6 +352,9 @@ package struct ProtectionPlan: Sendable {
         }
         if let token = new?.supersedes, token != old?.supersedes {
             spec.text = try SpecText.adding("backup.supersedes", token, to: spec) { $0.backup?.supersedes = token }
+        }
+        if renewsStamp, let stamp = spec.cluster.metadata.annotations[Self.stampAnnotation], stamp.hasPrefix(Self.stampPrefix) {
+            spec.text.replace(stamp, with: Self.stamp(on: self.host))
         }
         guard spec.text != self.host.spec?.text else { return }
         self.files.append(.init(spec.path, Array(spec.text.utf8), purpose: "the spec, with your edits kept", isSecret: false))

@@ -27,6 +27,10 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
         var staleStatuses = 0
         /// For how many more status requests the controller has not stored the policy.
         var policyDelay = 0
+        /// The spec file when the cluster was deleted. It is not applied again.
+        var deletedSpec: [UInt8]?
+        /// Each run of `protect` is a second later.
+        var seconds: Int64 = 1_800_000_000
     }
 
     static let spec = "/etc/quorate/cp.yaml"
@@ -64,7 +68,11 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
         if let bytes = identity.map({ Array($0.utf8) }) {
             request.identities = [IdentityFile(try AgeIdentity.all(in: bytes, from: "key"), contents: bytes)]
         }
-        var host = ProtectionHost(name: self.name, time: Timestamp(seconds: 1_800_000_000), fingerprint: self.fingerprint)
+        let seconds = self.state.withLock { state in
+            state.seconds += 1
+            return state.seconds
+        }
+        var host = ProtectionHost(name: self.name, time: Timestamp(seconds: seconds), fingerprint: self.fingerprint)
         host.hostFiles = try KubeadmHost.hostFiles(on: self)
         if let text = self.model.text(at: Self.spec), let cluster = self.cluster(at: Self.spec) {
             host.spec = .init(path: Self.spec, text: text, cluster: cluster)
@@ -114,7 +122,9 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
             let units = [Self.dropIn, Self.metricsDropIn].compactMap(self.model.text).joined()
             try self.model.put(units.replacing("\"", with: "\0"), at: "/proc/7/environ")
         }
-        if command.first == "systemctl", self.state.withLock({ $0.isRunning }), let spec = try self.read(Self.spec) {
+        if command.first == "systemctl", self.state.withLock({ $0.isRunning }), let spec = try self.read(Self.spec),
+            spec != before.deletedSpec
+        {
             try self.write(spec, to: Self.object)
         }
         return ""
@@ -126,7 +136,12 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
     func pause(for duration: Duration) async throws { try await Task.sleep(for: duration / 10) }
     func show(_ plan: ProtectionPlan, steps: [String]) {}
     func showWaiting(_ state: String) {}
-    func delete(_ cluster: EtcdCluster) async throws { try self.disk.remove(Self.object) }
+
+    func delete(_ cluster: EtcdCluster) async throws {
+        let spec = try self.read(Self.spec)
+        self.state.withLock { $0.deletedSpec = spec }
+        try self.disk.remove(Self.object)
+    }
 
     func readStore(for cluster: EtcdCluster, identities: [AgeIdentity], key: PolicyKey?) throws -> ProtectionStore {
         var found = self.store.contents.withLock { $0 }

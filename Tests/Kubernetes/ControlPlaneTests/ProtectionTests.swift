@@ -52,6 +52,17 @@ struct ProtectionTests {
         #expect(advice.contains("  quorate rehearse /mnt/backups --identity cp.agekey"))
     }
 
+    @Test("A retired host is protected again, with the edits of its spec", arguments: [false, true])
+    func retiredHost(isStopped: Bool) async throws {
+        let host = try ProtectedHost("h1", self.store)
+        let cluster = try await host.protect().cluster
+        try host.model.put(try #require(host.model.text(at: ProtectedHost.spec)) + "# mine\n", at: ProtectedHost.spec)
+        try await host.delete(cluster)
+        if isStopped { _ = try host.run(["systemctl", "stop", "quorate"]) }
+        #expect(try await host.protect().checks == ["restored"])
+        #expect(host.model.text(at: ProtectedHost.spec)?.hasSuffix("# mine\n") == true)
+    }
+
     @Test("Turning the metrics on restarts the service once, and later runs keep them")
     func metrics() async throws {
         let host = try ProtectedHost("h1", self.store)

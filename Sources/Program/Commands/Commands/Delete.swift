@@ -161,8 +161,10 @@ struct Delete: ControllerCommand {
     /// What becomes of the file that the object stands in; nil where there is none.
     static func file(of object: some NamedObject) -> String? {
         guard let note = SpecFileNote(object.metadata.annotations[SpecFileNote.annotation]) else { return nil }
+        // The API refuses a spec with host files.
+        let isProtected = (object as? EtcdCluster)?.spec.external?.hostFiles.isEmpty == false
         return "Its file \(note.file) is kept. \(object.reference) is not re-created until that file changes, or you "
-            + "run: quorate apply -f \(shellQuoted(note.file))"
+            + (isProtected ? "run quorate protect again." : "run: quorate apply -f \(shellQuoted(note.file))")
     }
 
     /// What deleting an object does, in a sentence.

@@ -88,12 +88,13 @@ extension Alert {
         Alert(
             "EtcdTwoClusters", Self.perCluster(Self.twoClusters.query), minutes: 1, Self.twoClusters.severity,
             "Two clusters accept writes, and only one of them is backed up.",
-            advice: "Stop etcd on the hosts that sudo quorate check names. Do not set spec.backup.supersedes.",
+            advice: "Stop etcd on the hosts that sudo quorate check \(Self.cluster) names. Do not set spec.backup.supersedes.",
             part: ConditionKind.secondCluster),
         Alert(
             "EtcdRestoreIncomplete", Self.perCluster(Self.restoreIncomplete.query), minutes: 3, Self.restoreIncomplete.severity,
             "A restore is half done. Writes that the old cluster still accepts will be discarded.",
-            advice: "Continue or cancel it with the restore-host command that sudo quorate check prints on any host.",
+            advice:
+                "Continue or cancel it with the restore-host command that sudo quorate check \(Self.cluster) prints on any host.",
             part: ConditionKind.restoreIncomplete),
         Alert(
             "EtcdArchiveBehind", Self.perCluster(Self.failingWithQuorum) + " and \(Self.lagging)",

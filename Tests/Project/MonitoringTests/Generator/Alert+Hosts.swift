@@ -43,7 +43,8 @@ extension Alert {
             "max by (\(Self.key), backup_host) (\(Self.relievedHosts) and \(Self.sameController) \(Self.ownFailures) "
                 + "or \(Self.hostsWithQuorum) and \(Self.sameController) quorate_cluster_quorate == 0)",
             minutes: 10, .warning, "This host cannot use the backup store or etcd. Another host reports on the cluster.",
-            advice: "Run sudo quorate check on that host, and fix the cause that it names.", part: "HostFailing"),
+            advice: "Run sudo quorate check \(Self.cluster) on that host, and fix the cause that it names.", part: "HostFailing"
+        ),
         // The store no longer lists a retired host, even if Prometheus has missed its deletion.
         Alert(
             "QuorateHostDown",
@@ -52,6 +53,7 @@ extension Alert {
                 + "unless on (\(Self.key), backup_host) ALERTS{alertname='QuorateHostFailing'}",
             minutes: 10, Problem.passiveHostStopped.severity,
             "This host cannot take the backups over, or Prometheus does not reach it. Another host reports on the cluster.",
-            advice: "Run sudo quorate check on another host to see why. Then repair this one, or retire it.", part: "HostDown"),
+            advice: "Run sudo quorate check \(Self.cluster) on another host to see why. Then repair this one, or retire it.",
+            part: "HostDown"),
     ]
 }

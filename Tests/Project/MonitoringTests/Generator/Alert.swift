@@ -40,7 +40,7 @@ package struct Alert: Sendable, Hashable {
     static let sameController = "on (\(Self.key), instance)"
     /// Templates for the cluster's own namespace and name.
     static let namespace = "{{ or $labels.exported_namespace $labels.namespace }}"
-    private static let cluster = "{{ or $labels.exported_cluster $labels.cluster }}"
+    static let cluster = "{{ or $labels.exported_cluster $labels.cluster }}"
 
     /// The `runbook_url`, relative to the top of the repository: the alert's emergency runbook if it has one, or else its
     /// section of the troubleshooting guide.

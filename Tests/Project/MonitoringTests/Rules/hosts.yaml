@@ -81,12 +81,12 @@ tests:
     - exp_labels: {severity: warning, namespace: k, cluster: "off", backup_host: b}
       exp_annotations:
         summary: "k/off on b: This host cannot take the backups over, or Prometheus does not reach it. Another host reports on the cluster."
-        description: "Run sudo quorate check on another host to see why. Then repair this one, or retire it. More: quorate describe off -n k"
+        description: "Run sudo quorate check off on another host to see why. Then repair this one, or retire it. More: quorate describe off -n k"
         runbook_url: "docs/guides/troubleshooting.md#hostdown"
     - exp_labels: {severity: warning, namespace: k, cluster: "unscraped", backup_host: a}
       exp_annotations:
         summary: "k/unscraped on a: This host cannot take the backups over, or Prometheus does not reach it. Another host reports on the cluster."
-        description: "Run sudo quorate check on another host to see why. Then repair this one, or retire it. More: quorate describe unscraped -n k"
+        description: "Run sudo quorate check unscraped on another host to see why. Then repair this one, or retire it. More: quorate describe unscraped -n k"
         runbook_url: "docs/guides/troubleshooting.md#hostdown"
 # The cluster's problems page.
 - interval: 1m
