@@ -137,12 +137,10 @@ class PartitionTests(unittest.TestCase):
         def confirms(status: Json, name: str = "orders-1", **spec: Json) -> bool:
             return confirms_fence({"metadata": {"name": name}, "spec": {"approved": True, **spec}, "status": status})
 
-        self.assertTrue(confirms({"hadQuorum": False}))
         self.assertTrue(confirms({"basis": {"quorate": False}}, target={"revision": 7}))
-        self.assertFalse(confirms({"hadQuorum": False}, target={"revision": 7}))
-        self.assertFalse(confirms({"hadQuorum": False}, "orders-auto-1799412211"))
+        self.assertFalse(confirms({"basis": {"quorate": False}}, "orders-auto-1799412211"))
         self.assertFalse(confirms({"basis": {"quorate": False}}, approved=False))
-        for status in ({}, {"hadQuorum": True}, {"basis": {"quorate": True}}):
+        for status in ({}, {"hadQuorum": False}, {"basis": {"quorate": True}}):
             self.assertFalse(confirms(status), status)
 
     def test_a_cluster_has_served_only_without_a_pause(self) -> None:

@@ -33,14 +33,14 @@ struct RuleSet: Sendable {
 
     private static let managed = RuleSet(
         availability: ownedMembers + [
+            // Clients may still write to a cluster that a restore replaced.
+            .membership { $0.stopForeign() },
             // A cluster that takes writes needs its backups, however little of it the controller reaches.
             .backups { $0.takeSnapshotsOutOfReach() },
             // Without quorum etcd takes none of the changes below.
             .membership { $0.handleQuorumLoss() },
         ],
         changes: [
-            // Clients may still write to a cluster that a restore replaced.
-            .membership { $0.stopForeign() },
             // Without space it takes no writes.
             .maintenance { $0.handleSpaceAlarm() },
             // Until then everybody may read and write.

@@ -63,6 +63,19 @@ struct RestoreFenceTests {
         #expect(play.status.clusterID == id && play.model.movedAside.isEmpty)
     }
 
+    @Test("Seeing no quorum confirms no fence, because the minority side of a partition sees none")
+    func withoutTarget() throws {
+        var play = Play.onHosts()
+        for host in play.followerHosts { play.model.cut(host) }
+        play.step(for: .seconds(60))
+        var restore = Self.rollback(play)
+        restore.spec.source.from = nil
+        play.requests.restores = [restore]
+        let status = try #require(Self.refusal(&play))
+        #expect(status.reason == "SourceNotFenced" && status.message.hasSuffix("--fenced"), "\(status.message)")
+        #expect(!play.actionNames.contains("Stop"))
+    }
+
     @Test("It goes on if the hosts are back within seconds", arguments: Moment.allCases)
     func passingCut(moment: Moment) {
         var play = Play.onHosts()
@@ -88,6 +101,26 @@ struct RestoreFenceTests {
             play.requests.restores[0].spec.approved = true
         }
         play.expect { $0.status.clusterID != nil && $0.status.clusterID != id }
+    }
+
+    @Test(
+        "An old majority that returns while the restored one is unreachable neither runs nor votes", arguments: [true, false])
+    func returnedMajority(isRunning: Bool) throws {
+        var play = Play.onHosts()
+        let (id, old) = (play.status.clusterID, play.followerHosts)
+        let names = play.status.members.filter { old.contains($0.host) }.map(\.name)
+        if !isRunning { for name in names { play.model.change(name) { $0.isRunning = false } } }
+        for host in old { play.model.cut(host) }
+        play.step(for: .seconds(5))
+        play.requests.restores = [Self.rollback(play, isFenced: true)]
+        play.expect { $0.isSettled && $0.status.clusterID != id }
+        for host in play.followerHosts { play.model.cut(host) }
+        for host in old { play.model.cut(host, isCut: false) }
+        play.step(for: .seconds(60))
+        #expect(play.status.members.filter { names.contains($0.name) }.map { $0.pid == nil } == [true, true])
+        #expect(play.status.conditions[.quorate]?.status == .unknown)
+        play.requests.restores = [Self.rollback(play)]
+        #expect(try #require(Self.refusal(&play)).reason == "SourceNotFenced")
     }
 
     @Test("An approval does not cover members that were reachable when the plan was shown")

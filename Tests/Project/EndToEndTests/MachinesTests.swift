@@ -65,7 +65,7 @@ extension EndToEnd {
                 for host in away { try site.machines.cut(host) }
                 _ = try await site.awaits("quorum is unknown") { $0.condition("Quorate")?.status == .unknown }
                 // It waits for the cluster to grow, for which there are too few machines.
-                async let asked = site.run(on: "c", ["restore", "orders", "--approve"], timeout: .seconds(180))
+                async let asked = site.run(on: "c", ["restore", "orders", "--approve", "--fenced"], timeout: .seconds(180))
                 let restored = try await site.awaits("the cluster is restored") { cluster in
                     cluster.status.clusterID != nil && cluster.status.clusterID != former.status.clusterID
                         && cluster.status.readyReplicas > 0
@@ -98,7 +98,8 @@ extension EndToEnd {
                 for member in away { try site.machines.cut(member.host) }
                 _ = try await site.awaits("quorum is unknown") { $0.condition("Quorate")?.status == .unknown }
                 // It waits for the cluster to grow, and ends with the controller.
-                async let asked = try? site.run(on: "c", ["restore", "orders", "--approve"], timeout: .seconds(180))
+                async let asked = try? site.run(
+                    on: "c", ["restore", "orders", "--approve", "--fenced"], timeout: .seconds(180))
                 let restored = try await site.awaits("the cluster is restored") { cluster in
                     cluster.status.clusterID != nil && cluster.status.clusterID != former.status.clusterID
                         && cluster.status.readyReplicas > 0

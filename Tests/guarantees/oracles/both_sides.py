@@ -46,9 +46,8 @@ def _is_automatic(request: Json) -> bool:
 
 
 def confirms_fence(request: Json) -> bool:
-    """Whether it approves a plan that was made without quorum, or asks for all that remains of a cluster without quorum."""
-    has_point = lookup(request, "spec.target", {}).keys() - {"latest", "endOfArchive"}
-    had_quorum = lookup(request, "status.basis.quorate", True if has_point else lookup(request, "status.hadQuorum"))
+    """Whether it approves a plan that was made without quorum."""
+    had_quorum = lookup(request, "status.basis.quorate")
     return had_quorum is False and bool(lookup(request, "spec.approved")) and not _is_automatic(request)
 
 

@@ -41,6 +41,8 @@ package final class MemberView: Hashable {
     package private(set) var isAdopted = false
     /// What such a member answered; nil where it was not asked.
     package private(set) var adopted: AdoptedMember?
+    /// Whether it has data and appears while etcd's list is unknown, although the last status did not have it.
+    fileprivate var isLeftBehind = false
     /// For a member of an external cluster: the client URL that was called, or an empty string if it has none.
     package let externalEndpoint: String?
 
@@ -85,7 +87,7 @@ package final class MemberView: Hashable {
     /// It follows a leader, or refuses to say.
     package var mayFollow: Bool { self.refusal != nil || (self.response?.leader ?? 0) != 0 }
     /// It was to go when it was last seen, and no list says otherwise: a member of the cluster that a restore replaced, say.
-    package var isFormer: Bool { self.entry == nil && self.previous?.state == .removing }
+    package var isFormer: Bool { self.entry == nil && (self.previous?.state == .removing || self.isLeftBehind) }
     /// Whether it is unreachable, and may be running all the same. One that stopped and lost its data cannot.
     package var mayRunUnobserved: Bool { self.isUnreachable && (self.isRunning || !self.isLost) }
     /// Its data is gone, and a restart does not bring it back.
@@ -139,13 +141,20 @@ package final class ClusterView {
     private init(managed input: DecisionInput) {
         let observed = input.observed
         let previous = input.cluster.status.members
+        let hasLastList =
+            observed.membership == nil && input.cluster.status.clusterID != nil && previous.contains { !$0.id.isEmpty }
         var members: [MemberView] = []
         for process in observed.processes {
             let place = process.place
             let probe = observed.probes.first { $0.name == place.name }
             let known = previous.first { $0.name == place.name }
+            let isUnlisted = hasLastList && known == nil && place.name != input.cluster.status.operation?.member
+            let isOfOtherCluster = probe?.status.map {
+                String($0.header.clusterID, radix: 16) != input.cluster.status.clusterID
+            }
             let isStranger =
-                probe?.status?.isStranger(at: known, of: input.cluster.status.clusterID, observed.membership) ?? false
+                probe?.status?.isStranger(at: known, of: input.cluster.status.clusterID, observed.membership) == true
+                || isOfOtherCluster == true && (isUnlisted || hasLastList && known?.state == .removing)
             let response = isStranger ? nil : probe?.status
             let entry = observed.membership?.entry(of: place, response: response, previous: known)
             if process.isUnreachable, entry == nil, input.leavesAlone(place.name) {
@@ -158,6 +167,8 @@ package final class ClusterView {
                     refusal: isStranger ? .stranger(ClusterView.foreignClusterMessage(probe, place)) : probe?.refusal,
                     reachesQuorum: !isStranger && probe?.reachesQuorum == true, walModified: probe?.walModified,
                     previous: known))
+            // The status leaves out an abandoned place. Counted and started, those of an old majority would be a second cluster.
+            members.last?.isLeftBehind = isUnlisted && response == nil && process.data == .present
         }
         if let membership = observed.membership {
             let placed = Set(members.compactMap { $0.entry?.id })

@@ -100,6 +100,9 @@ final class PeerTransport: Sendable {
         self.renew()
     }
 
+    /// Linux's `TCP_USER_TIMEOUT`: for how many milliseconds data may stay unacknowledged before the connection is closed.
+    private static let userTimeout = NIOBSDSocket.Option(rawValue: 18)
+
     private func listen(
         _ address: HTTPServerConfiguration.Address, _ security: HTTPServerConfiguration.Security?, isIPv6Only: Bool = false
     ) async throws -> any Channel {
@@ -123,7 +126,9 @@ final class PeerTransport: Sendable {
         }
         switch address {
         case .tcp(let host, let port):
-            return try await bootstrap.childChannelOption(.tcpOption(.tcp_nodelay), value: 1).bind(host: host, port: port).get()
+            // A stream whose packets are lost takes writes for many minutes. Once it is closed, messages are posted instead.
+            return try await bootstrap.childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+                .childChannelOption(.tcpOption(Self.userTimeout), value: 10_000).bind(host: host, port: port).get()
         case .unix(let path):
             return try await bootstrap.bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true).get()
         }

@@ -26,8 +26,8 @@ struct Restore: ControllerCommand {
             With --prefix, only deleted keys are restored, into the running cluster. Nothing is stopped, and later writes are \
             not touched.
 
-            If a majority of the members cannot be stopped and may still serve, a restore to a target or from a source needs \
-            --fenced, or the approval of a plan that names them.
+            If a majority of the members cannot be stopped and may still serve, a restore needs --fenced, or the \
+            approval of a plan that names them.
 
             On a standby cluster, any restore is a promotion. --promote is refused on other clusters, and so is a needless \
             --fenced, so a command at the wrong site rolls nothing back. With --fenced, the standby's replica is promoted even \

@@ -61,7 +61,7 @@ extension RestoreRules {
                 restore, reason: "NotAStandby",
                 "Nothing was restored: \(self.name) is not a standby here, so there is nothing to promote. Make this request "
                     + "at the standby's site. To roll this cluster back instead, omit --promote and --fenced (in a spec: "
-                    + "promote and fenced).")
+                    + "promote and fenced). It needs a fence only while most of its members are unreachable.")
             return false
         }
         // The promoted cluster would take the source's store, and the source could never learn of the promotion.

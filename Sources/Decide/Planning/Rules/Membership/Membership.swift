@@ -501,8 +501,11 @@ extension MembershipRules {
 
     /// Stops members of the cluster before a restore whose machines were away then, and are back.
     mutating func stopForeign() -> RuleResult? {
-        guard self.view.isQuorate else { return nil }
-        let foreign = self.view.members.filter { $0.isRunning && !$0.isUnreachable && self.view.isForeign($0) }.map(\.name)
+        let foreign = self.view.members.filter { member in
+            guard member.isRunning, !member.isUnreachable else { return false }
+            if case .stranger? = member.refusal, member.isFormer { return true }
+            return self.view.isQuorate && self.view.isForeign(member)
+        }.map(\.name)
         guard !foreign.isEmpty else { return nil }
         let names = foreign.joined(separator: ", ")
         self.event(

@@ -44,12 +44,12 @@ extension RestoreRules {
             isLasting: (self.memory.absences.majority ?? .zero) >= Self.slowMemberGrace)
     }
 
-    /// Whether a request was made for the loss of these members: its plan named them, or it asks for all that remains of a
-    /// cluster that had no quorum.
+    /// Whether a request was made for the loss of these members, because its plan named them. That the controller saw no quorum
+    /// is not enough: it sees none from the minority side of a partition either.
     private func accepts(_ restore: EtcdRestore, lossOf names: [String]) -> Bool {
         guard restore.spec.approved else { return true }
-        if let shown = restore.status.basis { return !shown.isQuorate && !names.contains(where: shown.survivors.contains) }
-        return restore.status.hadQuorum == false && restore.spec.source.target == .latest
+        guard let shown = restore.status.basis else { return false }
+        return !shown.isQuorate && !names.contains(where: shown.survivors.contains)
     }
 
     private func hazard(ofUnstopped names: [String]) -> SplitBrainHazard {
