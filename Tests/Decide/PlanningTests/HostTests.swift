@@ -129,6 +129,7 @@ struct HostTests {
         for host in away { play.model.cut(host) }
         var restore = EtcdRestore(metadata: ObjectMeta(name: "r"), spec: EtcdRestoreSpec(clusterRef: "orders"))
         restore.spec.approved = true
+        restore.spec.source.isFenced = true
         play.requests.restores = [restore]
         let isBack = play.run { $0.status.clusterID != nil && $0.status.clusterID != former && $0.status.operation == nil }
         #expect(isBack, "\(play.status.blocked) \(play.actions.suffix(3))")

@@ -109,11 +109,11 @@ struct RestoreFenceTests {
         var play = Play.onHosts()
         let (id, old) = (play.status.clusterID, play.followerHosts)
         let names = play.status.members.filter { old.contains($0.host) }.map(\.name)
-        if !isRunning { for name in names { play.model.change(name) { $0.isRunning = false } } }
+        if !isRunning { for name in names { play.model.change(name) { $0.pid = nil } } }
         for host in old { play.model.cut(host) }
         play.step(for: .seconds(5))
         play.requests.restores = [Self.rollback(play, isFenced: true)]
-        play.expect { $0.isSettled && $0.status.clusterID != id }
+        play.expect { $0.status.clusterID != id && $0.status.readyReplicas == 3 && $0.status.operation == nil }
         for host in play.followerHosts { play.model.cut(host) }
         for host in old { play.model.cut(host, isCut: false) }
         play.step(for: .seconds(60))
