@@ -88,7 +88,9 @@ struct LatestPointTests {
         play.memory.record(
             ActionError(action: "Restore", reason: .lastWritesUnreadable, message: "unreadable"),
             of: try #require(play.actions.last { $0.id.kind == .restore }), at: play.now)
-        #expect(decide(play.input).status.blocked.contains { $0.unblockedWhen.contains("quorate restore orders") })
+        let status = decide(play.input).status
+        #expect(status.blocked.contains { $0.unblockedWhen.contains("quorate restore orders") })
+        #expect(status.conditions[.progressing]?.reason == "Blocked")
     }
 
     @Test("The latest point is refused if the backups are only those from before the last restore")

@@ -123,6 +123,19 @@ struct RestoreFenceTests {
         #expect(try #require(Self.refusal(&play)).reason == "SourceNotFenced")
     }
 
+    @Test("Members that a recovered status does not know yet are started")
+    func staleRecord() throws {
+        var play = Play.onHosts()
+        let first = try #require(play.status.members.first)
+        var recorded = MemberStatus(name: first.name)
+        recorded.id = first.id
+        for member in play.status.members { play.model.change(member.name) { $0.pid = nil } }
+        play.cluster.status.members = [recorded]
+        play.memory = ClusterMemory()
+        play.expect { $0.isSettled && $0.status.members.count == 3 }
+        #expect(play.model.movedAside.isEmpty)
+    }
+
     @Test("An approval does not cover members that were reachable when the plan was shown")
     func plannedBeforeCut() throws {
         var play = Play.onHosts()

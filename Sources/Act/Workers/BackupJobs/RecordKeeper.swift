@@ -43,6 +43,8 @@ extension EtcdCluster {
         status.members = self.status.members.map { seen in
             var member = MemberStatus(name: seen.name)
             member.id = seen.id
+            // One that a restore has left behind must not be started after a recovery either.
+            if seen.state == .removing, seen.id.isEmpty { member.state = .removing }
             member.engine = seen.engine
             member.version = seen.version
             member.endpoint = seen.endpoint

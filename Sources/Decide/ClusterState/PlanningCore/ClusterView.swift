@@ -141,8 +141,10 @@ package final class ClusterView {
     private init(managed input: DecisionInput) {
         let observed = input.observed
         let previous = input.cluster.status.members
+        // A status that was recovered from a record may be older than the members, until one of them has been seen to serve.
         let hasLastList =
-            observed.membership == nil && input.cluster.status.clusterID != nil && previous.contains { !$0.id.isEmpty }
+            observed.membership == nil && input.cluster.status.clusterID != nil
+            && previous.contains { $0.raftTerm > 0 && ($0.state == .ready || $0.state == .unhealthy) }
         var members: [MemberView] = []
         for process in observed.processes {
             let place = process.place

@@ -385,7 +385,7 @@ extension RestoreRules {
                 // They were readable before the members stopped, so their hosts or disks may be back soon.
                 if failure.reason == .lastWritesUnreadable {
                     let plan = self.cluster.howTo(.planRestore, "", " plans a restore of what remains")
-                    self.block("Restore", failure.message, until: "they can; or \(plan)", since: failure.first)
+                    self.block("Start \(member)", failure.message, until: "they can; or \(plan)", since: failure.first)
                 }
             }
             return self.act(action, why: "The restored data becomes the data of the first member.")
