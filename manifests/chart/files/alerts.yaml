@@ -28,7 +28,7 @@ groups:
       severity: warning
     annotations:
       summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}{{ with $labels.backup_host }} on {{ . }}{{ end }}: This host cannot use the backup store or etcd. Another host reports on the cluster."
-      description: "Run sudo quorate check on that host, and fix the cause that it names. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
+      description: "Run sudo quorate check {{ or $labels.exported_cluster $labels.cluster }} on that host, and fix the cause that it names. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#hostfailing"
   - alert: QuorateHostDown
     expr: "max by (namespace, cluster, exported_namespace, exported_cluster, backup_host) (quorate_backup_host_ready == 0 or (last_over_time(quorate_backup_host_term[1d]) and on (namespace, cluster, exported_namespace, exported_cluster, uid) quorate_backup_host_term{role!='excluded'}) and on (namespace, cluster, exported_namespace, exported_cluster, instance) (last_over_time(quorate_cluster_monitored[1d]) == 1 unless on (namespace, cluster, exported_namespace, exported_cluster, instance) quorate_cluster_monitored unless on (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_cluster_monitored or last_over_time(quorate_cluster_monitored[1d]) == 0)) and on (namespace, cluster, exported_namespace, exported_cluster, backup_host) quorate_backup_host_ready) unless on (namespace, cluster, exported_namespace, exported_cluster, backup_host) ALERTS{alertname='QuorateHostFailing'}"
@@ -37,7 +37,7 @@ groups:
       severity: warning
     annotations:
       summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}{{ with $labels.backup_host }} on {{ . }}{{ end }}: This host cannot take the backups over, or Prometheus does not reach it. Another host reports on the cluster."
-      description: "Run sudo quorate check on another host to see why. Then repair this one, or retire it. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
+      description: "Run sudo quorate check {{ or $labels.exported_cluster $labels.cluster }} on another host to see why. Then repair this one, or retire it. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#hostdown"
   - alert: EtcdDataLost
     expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_condition{type='DataLost',status='true'} == 1) unless on (namespace, cluster, exported_namespace, exported_cluster) (max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_cluster_quorate) == 0)"
@@ -213,7 +213,7 @@ groups:
       severity: critical
     annotations:
       summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: Two clusters accept writes, and only one of them is backed up."
-      description: "Stop etcd on the hosts that sudo quorate check names. Do not set spec.backup.supersedes. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
+      description: "Stop etcd on the hosts that sudo quorate check {{ or $labels.exported_cluster $labels.cluster }} names. Do not set spec.backup.supersedes. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/emergency/kubeadm.md#stop-a-second-cluster"
   - alert: EtcdRestoreIncomplete
     expr: "max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_backup_findings{severity=~'critical|unknown',condition='RestoreIncomplete'})"
@@ -222,7 +222,7 @@ groups:
       severity: critical
     annotations:
       summary: "{{ or $labels.exported_namespace $labels.namespace }}/{{ or $labels.exported_cluster $labels.cluster }}: A restore is half done. Writes that the old cluster still accepts will be discarded."
-      description: "Continue or cancel it with the restore-host command that sudo quorate check prints on any host. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
+      description: "Continue or cancel it with the restore-host command that sudo quorate check {{ or $labels.exported_cluster $labels.cluster }} prints on any host. More: quorate describe {{ or $labels.exported_cluster $labels.cluster }} -n {{ or $labels.exported_namespace $labels.namespace }}"
       runbook_url: "docs/emergency/kubeadm.md#finish-an-incomplete-restore"
   - alert: EtcdArchiveBehind
     expr: "max by (namespace, cluster, exported_namespace, exported_cluster) ((quorate_backup_findings{severity=~'critical|unknown',condition=~'BackupReady|',reason!='VerificationOverdue'}) unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_host_term{role!='writer'} and on (namespace, cluster, exported_namespace, exported_cluster, uid) quorate_backup_host_term{role='writer'} or quorate_backup_host_term{role='writer'} < on (namespace, cluster, exported_namespace, exported_cluster, uid) group_left () max by (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role='writer'})) unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_cluster_condition{type='Quorate',status='false'} == 1 unless on (namespace, cluster, exported_namespace, exported_cluster, instance) (quorate_backup_host_term and on (namespace, cluster, exported_namespace, exported_cluster, uid) (quorate_backup_host_term{role!='excluded'} and on (namespace, cluster, exported_namespace, exported_cluster, instance) quorate_cluster_quorate == 1)))) and (max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_backup_archive_max_lag_seconds) unless min by (namespace, cluster, exported_namespace, exported_cluster) (quorate_backup_archive_lag_seconds) <= max by (namespace, cluster, exported_namespace, exported_cluster) (quorate_backup_archive_max_lag_seconds))"
