@@ -123,6 +123,27 @@ struct RestoreFenceTests {
         #expect(try #require(Self.refusal(&play)).reason == "SourceNotFenced")
     }
 
+    @Test("A restore to the end goes on when hosts that were cut off during the moves are back", arguments: [true, false])
+    func cutDuringMoves(isResponseLost: Bool) throws {
+        var play = Play.onHosts()
+        play.model.put()
+        let (id, revision) = (play.status.clusterID, play.model.agreements[0].revision)
+        var restore = Self.rollback(play)
+        (restore.spec.source.from, restore.spec.namesLatest) = (nil, true)
+        play.requests.restores = [restore]
+        play.expect { !$0.model.movedAside.isEmpty }
+        let places = play.model.nodes.map(\.place)
+        for place in places {
+            if isResponseLost { _ = try play.model.perform(.retire(member: place.name, label: "r"), now: play.now) }
+            play.model.cut(place.host ?? "")
+        }
+        play.expect { $0.status.blocked.contains { $0.reason.contains("last acknowledged writes") } }
+        for place in places { play.model.cut(place.host ?? "", isCut: false) }
+        play.expect { $0.isSettled }
+        #expect(play.status.clusterID != id && play.model.agreements.last?.revision == revision)
+        #expect(play.model.removed.map(\.label) == ["r", "r", "r"])
+    }
+
     @Test("Members that a recovered status does not know yet are started")
     func staleRecord() throws {
         var play = Play.onHosts()

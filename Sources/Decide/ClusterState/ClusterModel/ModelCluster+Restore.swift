@@ -15,6 +15,15 @@ extension ModelCluster {
             throw ActionError(action: "Restore", reason: .unrestorable, message: "\(uri): no such snapshot")
         }
         let old = self.agreement(aside: options.aside) ?? options.lostCluster.flatMap { self.agreement($0.id) }
+        if options.keepsAllWrites, let old {
+            let paths = options.lostCluster?.survivors ?? []
+            let read = self.reachableRemoved.filter { paths.contains($0.path) && self.removedClusters[$0.path] == old.id }
+            guard read.count >= ClusterView.quorum(of: old.entries.count) else {
+                throw ActionError(
+                    action: "Restore", reason: .lastWritesUnreadable,
+                    message: "the last acknowledged writes cannot be read from a majority of the old members")
+            }
+        }
         self.joinNew(&node, [InitialMember(name: member, peerURL: node.place.peerURL)], token: options.token)
         self[node: member] = node
         guard let index = self.agreements.firstIndex(where: { $0.id == node.clusterID }) else { return }
@@ -51,6 +60,11 @@ extension ModelCluster {
         resolved.meaning = "revision \(resolved.revision)"
         resolved.staged = question.stagesData ? "staged.db" : nil
         return .restorable(resolved)
+    }
+
+    /// What was moved aside, except on hosts that do not respond.
+    var reachableRemoved: [RemovedData] {
+        self.removed.filter { data in !self.hosts.contains { !$0.isReady && data.path.hasPrefix("\($0.name):") } }
     }
 
     /// - Parameter id: When empty, the cluster of the surviving members is meant.

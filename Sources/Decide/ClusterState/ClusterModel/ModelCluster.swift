@@ -332,7 +332,8 @@ package struct ModelCluster: Sendable, Hashable {
         observed.adopted = self.adopted(by: cluster)
         observed.authorities = self.authorities
         observed.removed = RemovedListing()
-        observed.removed?.data = self.removed
+        observed.removed?.data = self.reachableRemoved
+        observed.removed?.silent = self.hosts.filter { !$0.isReady }.map(\.name).sorted()
         observed.snapshots = SnapshotListing(snapshots: self.snapshots, damaged: [:])
         observed.archive = self.archive(of: cluster)
         return observed

@@ -272,14 +272,15 @@ extension RestoreRules {
     /// be taken again after any crash. Nothing is deleted.
     mutating func continueRestore() -> RuleResult? {
         guard let operation = self.operation, case .restore(var restoration) = operation.change else { return nil }
-        if !restoration.discardsMembers, self.holdsOldMembers {
-            // A restart loses the result of the last move, but the runtime records its label and its time, in whole seconds.
-            let (label, start) = (restoration.label, operation.startedAt.seconds)
-            let moved = (self.input.observed.removed?.data ?? []).filter { $0.label == label && $0.movedAt.seconds >= start }
-            let listed = moved.filter { self.view[$0.member]?.process == nil }
-            for path in self.memory.movedAside + listed.map(\.path) where !restoration.movedAside.contains(path) {
-                restoration.movedAside.append(path)
-            }
+        // The result of a move is lost with a restart or a connection, but the runtime records its label and its time, in whole
+        // seconds. A host that was cut off lists it only at a later step.
+        let (label, start, confirmed) = (restoration.label, operation.startedAt.seconds, self.memory.movedAside)
+        let moved = (self.input.observed.removed?.data ?? []).filter {
+            $0.label == label && ($0.movedAt.seconds >= start || confirmed.contains($0.path))
+        }
+        let listed = moved.filter { self.view[$0.member]?.process == nil }.map(\.path)
+        for path in (self.holdsOldMembers ? confirmed : []) + listed where !restoration.movedAside.contains(path) {
+            restoration.movedAside.append(path)
         }
         self.state.movedAside = []
         // The members are looked at once more before they are stopped.
@@ -365,6 +366,7 @@ extension RestoreRules {
             self.state.running?.restoration = renamed
             return self.wait("The name \(member) is already in use.", for: .milliseconds(10))
         }
+        if self.view[member]?.process?.data != .present, let result = self.moveReturnedAside(restoration) { return result }
         guard let process = self.view[member]?.process, !self.awaitsPod(member) else {
             return self.provision([member], why: "The first member needs a directory and ports.")
         }
@@ -392,14 +394,27 @@ extension RestoreRules {
         }
     }
 
+    private mutating func stopReturned(besides name: String) -> RuleResult? {
+        let returned = self.view.members.filter { $0.name != name && $0.isRunning && !$0.isUnreachable }.map(\.name)
+        guard !returned.isEmpty else { return nil }
+        return self.act(.stop(members: returned, grace: Self.stopGrace), why: "Old members are back with their hosts.")
+    }
+
+    /// Moves aside the data of old members whose hosts were unreachable at that step. It may have the last writes.
+    private mutating func moveReturnedAside(_ restoration: Restoration) -> RuleResult? {
+        if let result = self.stopReturned(besides: restoration.member) { return result }
+        for member in self.view.members where member.name != restoration.member && member.process?.hasUsedData == true {
+            let action = Action.retire(member: member.name, label: restoration.label)
+            if let result = self.act(action, why: "\(member.name) is back with old data.", yielding: true) { return result }
+        }
+        return nil
+    }
+
     private mutating func startRestored(_ restoration: Restoration) -> RuleResult? {
         self.report(.starting)
         let name = restoration.member
         if let result = self.awaitRestoredMember(name) { return result }
-        let returned = self.view.members.filter { $0.name != name && $0.isRunning && !$0.isUnreachable }.map(\.name)
-        if !returned.isEmpty {
-            return self.act(.stop(members: returned, grace: Self.stopGrace), why: "Old members are back with their hosts.")
-        }
+        if let result = self.stopReturned(besides: name) { return result }
         guard let member = self.view[name], let process = member.process, process.data == .present else {
             self.state.running?.step = .restore
             return self.restoreData(restoration)
@@ -509,6 +524,11 @@ extension RuleContext {
     var holdsOldMembers: Bool {
         (self.operation?.step == .stop || self.operation?.step == .moveAside) && self.restoration?.discardsMembers == false
     }
+}
+
+extension MemberProcess {
+    /// Whether it is reachable and has data, other than what a restore wrote for a member that then never started.
+    var hasUsedData: Bool { !self.isUnreachable && self.data == .present && (self.origin == nil || self.lastTuning != nil) }
 }
 
 extension EtcdRestore {
