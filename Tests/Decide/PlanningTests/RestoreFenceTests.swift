@@ -144,6 +144,25 @@ struct RestoreFenceTests {
         #expect(play.model.removed.map(\.label) == ["r", "r", "r"])
     }
 
+    @Test("An undo reads the members whose hosts returned after the restore", arguments: [true, false])
+    func undoAfterReturn(isRunning: Bool) {
+        var play = Play.onHosts()
+        let (id, old) = (play.status.clusterID, play.followerHosts)
+        for member in play.status.members where !isRunning && old.contains(member.host) {
+            play.model.change(member.name) { $0.pid = nil }
+        }
+        for host in old { play.model.cut(host) }
+        play.step(for: .seconds(5))
+        play.requests.restores = [Self.rollback(play, isFenced: true)]
+        play.expect { $0.status.clusterID != id && $0.status.readyReplicas == 3 && $0.status.operation == nil }
+        // Running members show a restarted controller which cluster they are of.
+        if isRunning { play.memory = ClusterMemory() }
+        for host in old { play.model.cut(host, isCut: false) }
+        play.expect { $0.isSettled }
+        let sources = DecisionBuilder(play.input).undoSources
+        #expect(sources.count == 3 && Set(sources) == Set(play.model.movedAside), "\(sources)")
+    }
+
     @Test("Members that a recovered status does not know yet are started")
     func staleRecord() throws {
         var play = Play.onHosts()

@@ -28,6 +28,7 @@ package struct MembershipState: AreaState {
     package var restarts: [String: ClusterMemory.Attempt]
     package var caughtUp: [String: Int]
     package var strays: [String: Int]
+    package var leftBehind: [String: String]
     package var abandonedLearners: Int
     package var failedHosts: [String: Timestamp]
     package var reportedUnreachable: [String: Bool]
@@ -56,6 +57,7 @@ package struct MembershipState: AreaState {
         self.restarts = all.memory.restarts
         self.caughtUp = all.memory.caughtUp
         self.strays = all.memory.strays
+        self.leftBehind = all.memory.leftBehind
         self.abandonedLearners = all.memory.abandonedLearners
         self.failedHosts = all.memory.failedHosts
         self.reportedUnreachable = all.memory.reportedUnreachable
@@ -85,6 +87,7 @@ package struct MembershipState: AreaState {
         all.memory.restarts = self.restarts
         all.memory.caughtUp = self.caughtUp
         all.memory.strays = self.strays
+        all.memory.leftBehind = self.leftBehind
         all.memory.abandonedLearners = self.abandonedLearners
         all.memory.failedHosts = self.failedHosts
         all.memory.reportedUnreachable = self.reportedUnreachable
@@ -96,6 +99,11 @@ package struct MembershipState: AreaState {
         self.clusterID = nil
         self.token = newToken
         self.members = []
+    }
+
+    /// A member that an earlier restore left behind keeps that one's label.
+    package mutating func leaveBehind(_ names: [String], label: String) {
+        for name in names where self.leftBehind[name] == nil { self.leftBehind[name] = label }
     }
 
     package mutating func recordRestoredCluster(_ id: UInt64, revision: Int64) {

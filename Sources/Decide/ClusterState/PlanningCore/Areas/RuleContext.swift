@@ -305,6 +305,11 @@ extension RestoreRules {
         self.enter(MembershipState.self) { $0.state.forgetCluster(newToken: token) }
     }
 
+    /// Notes the members that the restore could not reach, so that their data gets its label when they are back.
+    package mutating func leaveBehind(_ names: [String], label: String) {
+        self.enter(MembershipState.self) { $0.state.leaveBehind(names, label: label) }
+    }
+
     /// Called once the restored member leads.
     package mutating func beginTimeline(of clusterID: UInt64) {
         let revision = self.view.revision

@@ -442,7 +442,9 @@ extension MembershipRules {
             return self.completeRemoval(of: name, isReplaced: isReplaced)
         }
         guard let entry = member.entry else {
-            return self.clearPlace(name, label: id.map { String($0, radix: 16) } ?? "removed")
+            // An undo finds the data of the replaced cluster by the label of the restore.
+            let restore: String? = member.process?.hasUsedData == true ? self.memory.leftBehind[name] : nil
+            return self.clearPlace(name, label: id.map { String($0, radix: 16) } ?? restore ?? "removed")
         }
         // The spec may want more members by now: then this one stays.
         let isWanted = self.isAdopting ? self.staysWhileAdopting(member) : self.view.voters.count <= self.spec.replicas
@@ -497,6 +499,9 @@ extension MembershipRules {
         let strays = self.view.members.filter { $0.process != nil && $0.entry == nil && $0.name != self.operation?.member }
         self.state.strays = self.memory.strays.filter { name, _ in strays.contains { $0.name == name } }
         for stray in strays { self.state.strays[stray.name, default: 0] += 1 }
+        // Once a place is gone or listed, its name is that of a new member.
+        let unlisted = self.view.abandoned + self.view.members.filter { $0.process != nil && $0.entry == nil }.map(\.name)
+        self.state.leftBehind = self.memory.leftBehind.filter { unlisted.contains($0.key) }
     }
 
     /// Stops members of the cluster before a restore whose machines were away then, and are back.
@@ -507,6 +512,8 @@ extension MembershipRules {
             return self.view.isQuorate && self.view.isForeign(member)
         }.map(\.name)
         guard !foreign.isEmpty else { return nil }
+        // The controller may have restarted since the restore.
+        if let label = self.status.lastRestore?.label { self.state.leaveBehind(foreign, label: label) }
         let names = foreign.joined(separator: ", ")
         self.event(
             "FormerMembersStopped",

@@ -441,6 +441,7 @@ extension RestoreRules {
             return self.wait("Waiting for the restored member to become the leader.")
         }
         self.beginTimeline(of: clusterID)
+        self.leaveBehind(self.view.abandoned + self.view.members.map(\.name).filter { $0 != name }, label: restoration.label)
         // The member's place records what was restored.
         let restored = process.origin
         self.state.lastRestore = LastRestore(
