@@ -33,8 +33,6 @@ struct RuleSet: Sendable {
 
     private static let managed = RuleSet(
         availability: ownedMembers + [
-            // Clients may still write to a cluster that a restore replaced.
-            .membership { $0.stopForeign() },
             // A cluster that takes writes needs its backups, however little of it the controller reaches.
             .backups { $0.takeSnapshotsOutOfReach() },
             // Without quorum etcd takes none of the changes below.
@@ -72,7 +70,6 @@ struct RuleSet: Sendable {
             .membership { $0.waitForAdopted() }
         ],
         changes: [
-            .membership { $0.stopForeign() },
             .maintenance { $0.handleSpaceAlarm() },
             .backups { $0.takeFirstSnapshot() },
             .membership { $0.changeMembership() },
@@ -135,6 +132,8 @@ struct RuleSet: Sendable {
         .security { $0.issueCertificates() },
         // Members must have formed a cluster before there is one to look after.
         .membership { $0.bootstrap() },
+        // Clients may still write to a cluster that a restore replaced, and the next rules may wait for a long time.
+        .membership { $0.stopForeign() },
         // Starting a member on its own data is always safe, and most often all that is missing.
         .membership { $0.startMembers() },
         // The quorum may need a member that hangs with a new spec.

@@ -163,6 +163,22 @@ struct RestoreFenceTests {
         #expect(sources.count == 3 && Set(sources) == Set(play.model.movedAside), "\(sources)")
     }
 
+    @Test("An old majority that returns is stopped while a member of the restored cluster cannot start")
+    func returnedWhileStartFails() {
+        var play = Play.onHosts()
+        let (id, old) = (play.status.clusterID, play.followerHosts)
+        let names = play.status.members.filter { old.contains($0.host) }.map(\.name)
+        for host in old { play.model.cut(host) }
+        play.step(for: .seconds(5))
+        play.requests.restores = [Self.rollback(play, isFenced: true)]
+        play.expect { $0.status.clusterID != id && $0.status.readyReplicas == 3 && $0.status.operation == nil }
+        play.failing = [.start]
+        for member in play.status.members where !names.contains(member.name) { play.model.change(member.name) { $0.pid = nil } }
+        for host in old { play.model.cut(host, isCut: false) }
+        play.step(for: .seconds(5))
+        #expect(play.model.nodes.filter { names.contains($0.place.name) }.map { $0.pid == nil } == [true, true])
+    }
+
     @Test("Members that a recovered status does not know yet are started")
     func staleRecord() throws {
         var play = Play.onHosts()
