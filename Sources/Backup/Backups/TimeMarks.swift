@@ -6,6 +6,9 @@ package struct TimeMark: Sendable, Hashable {
     /// The last entry that was committed at that time, according to the member whose log is archived.
     package var index: UInt64
     package var time: Timestamp
+    /// Whether nothing showed that the member was part of a quorum then. The entry was committed by that time, but later ones
+    /// may have been too, so the time is in no recovery window.
+    package var isUnconfirmed = false
 
     package init(index: UInt64, time: Timestamp) {
         self.index = index
@@ -29,6 +32,18 @@ extension TimeMark {
             last = mark.index
         }
         return until
+    }
+}
+
+extension [TimeMark] {
+    /// The marks that recovery windows are made of. An unconfirmed one counts once its entry is marked again, which proves that
+    /// no other had followed.
+    package var confirmed: [TimeMark] {
+        self.indices.compactMap { place -> TimeMark? in
+            let mark = self[place]
+            let isRepeated = place + 1 < self.count && self[place + 1].index == mark.index
+            return mark.isUnconfirmed && !isRepeated ? nil : TimeMark(index: mark.index, time: mark.time)
+        }
     }
 }
 
@@ -62,12 +77,13 @@ package final class TimeMarker {
 }
 
 /// The file beside an archived segment that holds its time marks: a line each, index, time, and the CRC-32C of both.
+/// The index of an unconfirmed mark has a plus sign.
 package enum TimeMarkText {
     /// The longest line, in bytes.
     private static let maximumLine = 80
 
     static func line(_ mark: TimeMark) -> [UInt8] {
-        let text = Array("\(mark.index) \(mark.time.exact)".utf8)
+        let text = Array("\(mark.isUnconfirmed ? "+" : "")\(mark.index) \(mark.time.exact)".utf8)
         return text + Array(" \(Self.checksum(text))\n".utf8)
     }
 
@@ -103,7 +119,9 @@ package enum TimeMarkText {
             let time = Timestamp(rfc3339: String(decoding: parts[1], as: UTF8.self)),
             String(decoding: parts[2], as: UTF8.self) == self.checksum(Array(line[..<parts[1].endIndex]))
         else { return nil }
-        return TimeMark(index: index, time: time)
+        var mark = TimeMark(index: index, time: time)
+        mark.isUnconfirmed = line.first == UInt8(ascii: "+")
+        return mark
     }
 
     private static func checksum(_ bytes: [UInt8]) -> String {

@@ -91,6 +91,38 @@ struct CommitReportWaitTests {
         #expect(try self.points() == [0: 1, 90: 2, 200: 4])
     }
 
+    /// The seconds of the first and last mark of each run.
+    private func runs() throws -> [ClosedRange<Int64>] {
+        let end = try #require(self.archiver.spooled)
+        let marks = try ArchiveRoot("/spool", disk: self.disk).directory(end.location).times(of: end.segment)
+        let start = Self.start.seconds
+        return [TimeRun](joining: marks.confirmed.map(TimeRun.init)).map { run -> ClosedRange<Int64> in
+            (run.first.time.seconds - start)...(run.last.time.seconds - start)
+        }
+    }
+
+    @Test("The last entries of a member without a quorum begin no recovery window")
+    func staleEntries() throws {
+        try self.cutPower()
+        for second in [60, 70, 80, 90] { try self.round(at: second, nil) }
+        #expect(try self.points() == [0: 1, 90: 2])
+        #expect(try self.runs() == [0...0])
+        try self.write(4...9, commit: 9)
+        try self.round(at: 92, self.report(9, at: 92))
+        #expect(try self.runs() == [0...0, 92...92])
+    }
+
+    @Test("An entry that is seen late extends the window only once a later report confirms it")
+    func lateEntry() throws {
+        try self.write(1...2, commit: 1)
+        try self.round(at: 0, self.report(1, at: 0))
+        try self.round(at: 5, self.report(2, at: 1))
+        #expect(try self.points() == [0: 1, 5: 2])
+        #expect(try self.runs() == [0...0])
+        try self.round(at: 12, self.report(2, at: 8))
+        #expect(try self.runs() == [0...8])
+    }
+
     @Test("It has what was committed during a wait that no report has ended")
     func writesDuringTheWait() throws {
         try self.cutPower()

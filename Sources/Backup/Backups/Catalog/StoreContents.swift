@@ -36,6 +36,8 @@ package struct SegmentSummary: Sendable, Hashable {
     }
     /// Whether time marks are lost, so that entries after `times` can be restored by revision but not by time.
     package var lacksTimes = false
+    /// Whether it has no runs although its time marks were read, because none of them is confirmed.
+    package var hasOnlyUnconfirmedTimes = false
     /// Whether the store marks it as having an outage or a jump of the clock.
     package var hasTimeJump = false
     /// When the last entry of each snapshot in this segment was first seen, by the entry's index.

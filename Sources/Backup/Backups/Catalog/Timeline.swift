@@ -258,7 +258,8 @@ package struct Timeline: Sendable, Hashable {
             }
             if isUnread, own.first?.link == .ifIdle { own[0].link = .assumed }
             if previous?.lacksTimes == true, own.first?.link == .assumed { own[0].link = .ifIdle }
-            isUnread = !segment.lacksTimes && best == nil && (isUnread || segment.after < segment.last)
+            let isUndated = segment.lacksTimes || same.contains(where: \.hasOnlyUnconfirmedTimes)
+            isUnread = !isUndated && best == nil && (isUnread || segment.after < segment.last)
             runs += own
         }
         // A snapshot from before the first mark dates its own last entry.

@@ -262,9 +262,11 @@ package final class LogArchiver {
             mayDelay && self.clock != nil && !self.isFlushing
             && self.reportWait.delaysEntries(beginsWindow: beginsWindow, report: laterCommit ?? commit, now: readAt)
         let committed = isDelayed ? [] : entries
+        let isUnconfirmed = self.clock != nil && archive.lacksEvidence(report: laterCommit ?? commit, at: readAt)
         let closed: ArchivedSegment?
         do {
-            try archive.append(committed, commit: max(highestCommit, laterCommit?.index ?? 0), readAt)
+            try archive.append(
+                committed, commit: max(highestCommit, laterCommit?.index ?? 0), isUnconfirmed: isUnconfirmed, readAt)
             if let commit, commit.index <= archive.position.index { try archive.complete(commit, readAt) }
             closed = try archive.closeIfDue(readAt, isForced: self.closesEverySegment)
         } catch {

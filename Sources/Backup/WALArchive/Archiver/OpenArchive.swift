@@ -16,6 +16,8 @@ final class OpenArchive {
     private var markedAt: Timestamp?
     /// The newest run of time marks.
     private(set) var run: TimeRun?
+    /// The last mark, if it is unconfirmed. It is not part of ``run``.
+    private var unconfirmed: TimeMark?
     /// While it catches up after a delay: the commit index, and when that was first known.
     private var backlog: TimeMark?
     /// When the last entry was first marked.
@@ -36,6 +38,8 @@ final class OpenArchive {
 
     /// If the clock goes back by no more than this, marks keep their order instead.
     private static let clockTolerance = Duration.seconds(1)
+    /// For how long a commit report, or the previous entries, show that the member is part of a quorum.
+    private static let evidenceAge = Duration.seconds(3)
     /// Segments are cut by this class alone, and grow as they are written.
     private static let configuration = WALConfiguration(segmentBytes: .max, commitIsDurable: true, preallocates: false)
 
@@ -83,7 +87,8 @@ final class OpenArchive {
         self.openedAt = marks.first?.time ?? now
         let markedAt = marks.last?.time ?? catalog.closed.last?.closedAt
         self.markedAt = markedAt
-        self.run = [TimeRun](joining: marks.map(TimeRun.init)).last
+        self.run = [TimeRun](joining: marks.confirmed.map(TimeRun.init)).last
+        self.unconfirmed = marks.last.flatMap { $0.isUnconfirmed ? $0 : nil }
         self.caughtUpAt = markedAt ?? now
         self.quietSince = marks.first { $0.index == marks.last?.index }?.time
         // What was proven before a restart stays so.
@@ -121,15 +126,25 @@ final class OpenArchive {
         return now - (latest ?? self.beganAt) > TimeRun.maxInterval
     }
 
+    /// Whether entries that are seen now may be the last of a member that was cut off earlier. Those arrive once, and late:
+    /// a log that keeps growing, or a recent report, shows a quorum.
+    func lacksEvidence(report: LogArchiver.Commit?, at now: Timestamp) -> Bool {
+        if self.position.index == 0 { return false }
+        if let report, now - report.time <= Self.evidenceAge { return false }
+        guard let quietSince else { return true }
+        return now - quietSince > (self.unconfirmed == nil ? Self.evidenceAge : TimeRun.maxInterval)
+    }
+
     /// Makes committed entries durable and marks when they were seen.
     /// - Parameter commit: The highest index that is known to be committed.
-    func append(_ entries: [RaftEntry], commit: UInt64 = 0, _ now: Timestamp) throws {
+    func append(_ entries: [RaftEntry], commit: UInt64 = 0, isUnconfirmed: Bool = false, _ now: Timestamp) throws {
         if let latest = [self.markedAt, self.completeUntil].compactMap(\.self).max(), latest - now > Self.clockTolerance {
             // The clock was set back. Marks record what it reads, and the reader decides which of them to trust.
             self.markedAt = nil
             self.completeUntil = nil
             self.quietSince = nil
             self.backlog = nil
+            self.unconfirmed = nil
             self.openedAt = min(self.openedAt, now)
         }
         guard let last = entries.last else { return }
@@ -145,12 +160,15 @@ final class OpenArchive {
         self.quietSince = now
         // A backlog has one time, however long it takes to read: a time in between would select the wrong entry.
         if let backlog {
-            try self.mark(min(backlog.index, last.index), backlog.time)
+            try self.mark(min(backlog.index, last.index), backlog.time, isUnconfirmed: backlog.isUnconfirmed)
             if last.index >= backlog.index { self.backlog = nil }
             if last.index <= backlog.index { return }
         }
-        if commit > last.index, isLate || self.markedAt == nil { self.backlog = TimeMark(index: commit, time: now) }
-        try self.mark(last.index, now)
+        if commit > last.index, isLate || self.markedAt == nil {
+            self.backlog = TimeMark(index: commit, time: now)
+            self.backlog?.isUnconfirmed = isUnconfirmed
+        }
+        try self.mark(last.index, now, isUnconfirmed: isUnconfirmed)
     }
 
     /// Notes that nothing was committed until then but what is here. A quiet log is marked now and then, which proves that
@@ -159,23 +177,30 @@ final class OpenArchive {
         let time = commit.time
         // The report is from before the clock was set back.
         guard time - now <= Self.clockTolerance else { return }
+        if let unconfirmed, time <= unconfirmed.time { return }
         self.completeUntil = max(time, self.completeUntil ?? time)
         // A report that is older than the last entry must not become that entry's first mark.
         guard self.position.index > 0, self.markedAt != nil || commit.index == self.position.index else { return }
         self.quietSince = self.quietSince ?? time
         let pause = max(self.settings.heartbeat, TimeMark.idleInterval(since: self.quietSince ?? time, at: time))
-        if let markedAt, time - markedAt < pause { return }
+        if let markedAt, self.unconfirmed == nil, time - markedAt < pause { return }
         try self.mark(self.position.index, time)
     }
 
-    private func mark(_ index: UInt64, _ now: Timestamp) throws {
-        let mark = TimeMark(index: index, time: self.markedAt.map { now < $0 ? $0 + .nanoseconds(1) : now } ?? now)
+    private func mark(_ index: UInt64, _ now: Timestamp, isUnconfirmed: Bool = false) throws {
+        var mark = TimeMark(index: index, time: self.markedAt.map { now < $0 ? $0 + .nanoseconds(1) : now } ?? now)
+        mark.isUnconfirmed = isUnconfirmed
         let marker = try self.marker ?? self.directory.marker(of: "\(self.log.segment)")
         self.marker = nil
         try marker.add(mark)
         self.marker = marker
         self.markedAt = mark.time
-        if self.run?.extend(with: TimeRun(mark)) != true { self.run = TimeRun(mark) }
+        let newest: [TimeMark] = self.unconfirmed.map { [$0, mark] } ?? [mark]
+        self.unconfirmed = isUnconfirmed ? mark : nil
+        for next in newest.confirmed {
+            let run = TimeRun(next)
+            if self.run?.extend(with: run) != true { self.run = run }
+        }
     }
 
     /// Closes the open segment when it is large or old enough, and begins the next.

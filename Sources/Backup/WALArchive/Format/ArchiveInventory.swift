@@ -337,7 +337,8 @@ package struct ArchiveInventory {
     private func add(_ marks: [TimeMark], to segment: inout SegmentSummary) {
         let (after, last) = (segment.after, segment.last)
         let readable = marks.prefix { $0.index <= last }
-        segment.runs = [TimeRun](joining: readable.lazy.map(TimeRun.init))
+        segment.runs = [TimeRun](joining: Array(readable).confirmed.map(TimeRun.init))
+        segment.hasOnlyUnconfirmedTimes = segment.runs.isEmpty && !readable.isEmpty
         segment.seenAt = [:]
         for index in self.snapshotEntries[segment.clusterID] ?? [] where after < index && index <= last {
             segment.seenAt[index] = readable.first { $0.index >= index }?.time

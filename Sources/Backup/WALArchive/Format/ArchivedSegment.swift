@@ -75,8 +75,8 @@ extension ArchivedSegment {
     /// Whether its time marks leave out or repeat any time.
     /// - Parameter previous: The time of the last mark before it, or at least when that segment was closed.
     func hasTimeJump(in marks: [TimeMark], after previous: Timestamp?) -> Bool {
-        let runs = [TimeRun](joining: marks.lazy.map(TimeRun.init))
-        guard runs.count == 1, runs[0].link != .never else { return runs.count > 0 }
+        let runs = [TimeRun](joining: marks.confirmed.map(TimeRun.init))
+        guard runs.count == 1, runs[0].link != .never else { return !marks.isEmpty }
         let steps = [runs[0].first.time - (previous ?? runs[0].first.time), self.closedAt - runs[0].last.time]
         return steps.contains { $0 < .seconds(-1) || $0 > TimeRun.maxInterval }
     }
