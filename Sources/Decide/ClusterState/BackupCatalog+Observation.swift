@@ -10,7 +10,11 @@ extension BackupCatalog {
         if let resized = observed.archive?.resizedFiles, !resized.isEmpty {
             for place in segments.indices { segments[place].addDamage(of: resized) }
         }
-        if let archive = observed.archive, archive.clusterID == status.currentTimeline {
+        if var archive = observed.archive, archive.clusterID == status.currentTimeline {
+            // The next time mark may never be stored, and another controller could not restore the times before it.
+            if !includesSpool, observed.storeTrouble != nil || archive.failure != nil, let marked = archive.markedUntil {
+                archive.completeUntil = archive.completeUntil.map { min($0, marked) }
+            }
             // Retention may have removed the first entries since the listing, and the time marks that dated a snapshot.
             if archive.base.index > 0, !observed.archives.isCurrent {
                 for place in segments.indices where segments[place].clusterID == archive.clusterID && segments[place].last > 0 {

@@ -42,6 +42,9 @@ package struct ArchiveObservation: Sendable, Hashable {
     package var disagreementRevision = Int64.max
     /// Since when the first entry waits that this machine has and the archive lacks; nil where there is none.
     package var lacksSince: Timestamp?
+    /// The time of the last confirmed mark that the store has; nil if that is not known. An idle archive is complete until
+    /// later, which only this controller knows until it has uploaded the next mark.
+    package var markedUntil: Timestamp?
     /// What the spool has. The controller's restores read it as well as the store.
     package var spool: SpooledLog?
     /// What was archived, and is gone.

@@ -225,9 +225,11 @@ final class OpenArchive {
 
     /// How far it is durable.
     func spooled(_ now: Timestamp) -> Spooled {
-        Spooled(
+        var spooled = Spooled(
             location: self.location, segment: "\(self.log.segment)", logBytes: self.log.segmentSize,
             timesBytes: self.marker?.end ?? 0, position: self.position, completeUntil: self.completeUntil, at: now)
+        spooled.markedUntil = self.run?.last.time ?? self.markedAt
+        return spooled
     }
 
     /// Lets go of the files. What was appended is durable already.

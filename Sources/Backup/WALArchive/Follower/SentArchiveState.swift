@@ -129,6 +129,7 @@ struct SentArchiveState: Sendable {
             seen.openedAt = sent.openedAt
             seen.position = sent.position
             seen.completeUntil = self.completeUntil
+            seen.markedUntil = sent.markedUntil
             seen.lacksSince = [self.waiting.since(after: sent.position.index), sent.backlogSince].compactMap(\.self).min()
         } else {
             // What the bucket has is not known yet: what was told of it before still holds.

@@ -37,6 +37,8 @@ final class ArchiveMirror {
         var position: LogPosition
         /// All that was committed until then is in the bucket.
         var completeUntil: Timestamp?
+        /// See ``ArchiveObservation/markedUntil``.
+        var markedUntil: Timestamp?
         var clusterID: UInt64
         /// While closed segments wait to be uploaded: when the first of them was opened. They may be an earlier controller's.
         var backlogSince: Timestamp?
@@ -174,13 +176,16 @@ final class ArchiveMirror {
             self.sent = Sent(
                 base: start.base, openedAt: start.openedAt, position: spooled.position, completeUntil: spooled.completeUntil,
                 clusterID: spooled.location.clusterID)
+            self.sent?.markedUntil = spooled.markedUntil
             self.waitsSince = nil
         } else if let first = archive.first, let closed = archive.closed {
+            let markedUntil = self.sent?.markedUntil
             // What was said before holds on.
             self.sent = Sent(
                 base: first.after, openedAt: first.openedAt, position: closed.last, completeUntil: self.sent?.completeUntil,
                 clusterID: spooled.location.clusterID)
             self.sent?.backlogSince = closed.closedAt
+            self.sent?.markedUntil = markedUntil
         }
     }
 

@@ -12,6 +12,8 @@ package struct Spooled: Sendable, Hashable {
     package var position: LogPosition
     /// All that was committed until then is in the archive.
     package var completeUntil: Timestamp?
+    /// The time of the last confirmed mark; nil if that is not known.
+    var markedUntil: Timestamp?
     /// When the round was.
     package var at: Timestamp
 

@@ -110,6 +110,16 @@ struct RecoveryWindowTests {
         #expect(decide(input).status.backup.recoveryWindow == RecoveryWindow(earliest: start, latest: input.now))
     }
 
+    @Test("While archiving fails, it ends with the last time mark in the store")
+    func unstoredMark() throws {
+        var (input, start) = try Self.afterOutage(writes: 5)
+        input.observed.archive?.markedUntil = start + .seconds(590)
+        input.cluster.status = decide(input).status
+        #expect(input.cluster.status.backup.recoveryWindow?.latest == input.now)
+        input.observed.archive?.failure = "no answer"
+        #expect(decide(input).status.backup.recoveryWindow?.latest == start + .seconds(590))
+    }
+
     @Test("It does not span a segment whose size has changed")
     func truncatedSegment() throws {
         var input = try Self.afterOutage(writes: 0).input
