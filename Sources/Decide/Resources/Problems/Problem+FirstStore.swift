@@ -165,7 +165,7 @@ extension Problem {
         remedy: Self.takeSnapshot)
     package static let archiveSourceUnreachable = Problem(
         finding: "ArchiveSourceUnreachable", .critical, in: .failing,
-        meaning: "The agent or pod that serves the leader's WAL does not respond. Archiving resumes when it does.")
+        meaning: "The agent or pod that serves the WAL does not respond, or its member is cut off from the quorum.")
     package static let spoolFull = Problem(
         finding: "SpoolFull", .critical, in: .failing,
         meaning: "Archiving is paused for lack of [disk space](backups.md#disk-space). Bring the store back, or make room.",

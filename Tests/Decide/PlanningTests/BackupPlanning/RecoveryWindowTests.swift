@@ -1,3 +1,4 @@
+import EtcdWire
 import Platform
 import Resources
 import Testing
@@ -118,6 +119,17 @@ struct RecoveryWindowTests {
         #expect(input.cluster.status.backup.recoveryWindow?.latest == input.now)
         input.observed.archive?.failure = "no answer"
         #expect(decide(input).status.backup.recoveryWindow?.latest == start + .seconds(590))
+    }
+
+    @Test("The store is blamed for a lag only if entries wait for it", arguments: [false, true])
+    func causeOfLag(waitsForStore: Bool) throws {
+        var (input, start) = try Self.afterOutage(writes: 0)
+        for place in input.observed.probes.indices { input.observed.probes[place].status?.raftIndex += 1000 }
+        input.observed.memberWAL = MemberWAL(dataDirectory: "/data", clientURL: "http://127.0.0.1:2379")
+        input.observed.archive?.completeUntil = start + .seconds(500)
+        if waitsForStore { input.observed.archive?.lacksSince = start + .seconds(500) }
+        let reason = decide(input).status.conditions.first { $0.type == "BackupReady" }?.reason.rawValue
+        #expect(reason == (waitsForStore ? "ArchiveBehind" : "ArchiveSourceUnreachable"))
     }
 
     @Test("It does not span a segment whose size has changed")

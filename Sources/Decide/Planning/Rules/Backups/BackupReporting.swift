@@ -163,6 +163,14 @@ extension RuleContext {
             return self.sourceProblem(of: archive) ?? BackupFinding(.archiveFailed, failure)
         }
         if let lag = self.status.backup.archiveLag, .seconds(lag.seconds) > spec.maxLag {
+            // No entry waits for the store, and the archived member cannot tell what is committed.
+            if archive.lacksSince == nil, let wal = self.input.observed.memberWAL, wal.commit == nil {
+                return BackupFinding(
+                    .archiveSourceUnreachable,
+                    "New writes cannot be archived: no member whose WAL the controller can read is known to be in step with a "
+                        + "quorum. Check the members, and the network between them and the controller. Archiving resumes "
+                        + "automatically.")
+            }
             return BackupFinding(
                 .archiveBehind, "The WAL archive is \(lag.revisions) entries and \(lag.seconds) s behind."
             )
