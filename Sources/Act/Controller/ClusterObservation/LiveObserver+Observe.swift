@@ -111,7 +111,10 @@ extension LiveObserver {
             wal.commit = MemberWAL.Commit(index: index, at: observedAt)
             return wal
         }
-        let leader = Self.leader(observed, of: cluster.expectedClusterID(observed.probes))
+        let claimant = Self.leader(observed, of: cluster.expectedClusterID(observed.probes))
+        // A leader that is cut off claims to lead for a while. Its member list, like a linearizable read, needs a quorum.
+        let hasQuorum = observed.membership != nil || observed.probes.contains { $0.name == claimant && $0.reachesQuorum }
+        let leader = hasQuorum ? claimant : nil
         // Only a member with a process has a WAL that can be read.
         let running = observed.members.compactMap(\.process).filter { $0.pid != nil && $0.data == .present }
         let stopped = running.isEmpty ? self.unflushedMember(of: cluster, observed) : nil

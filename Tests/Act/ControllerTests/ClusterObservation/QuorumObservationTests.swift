@@ -24,14 +24,14 @@ struct QuorumObservationTests {
     }
 
     @Test(
-        "Only a linearizable read through a follower shows a quorum, and how far the log is committed",
-        arguments: [true, false])
-    func follower(hasQuorum: Bool) async {
+        "Only a linearizable read through a member shows a quorum, and how far the log is committed",
+        arguments: [true, false], [true, false])
+    func linearizableRead(hasQuorum: Bool, claimsToLead: Bool) async {
         let connector = FakeConnector(
             status: { _ throws(EtcdError) in
                 var status = StatusResponse()
                 status.header = ResponseHeader(clusterID: 9, memberID: 7, revision: 1, raftTerm: 2)
-                status.leader = 8
+                status.leader = claimsToLead ? 7 : 8
                 status.raftIndex = 42
                 status.raftAppliedIndex = 40
                 return status
@@ -42,7 +42,8 @@ struct QuorumObservationTests {
             })
         let observed = await Self.observe(connector, on: SimulatedDisk(seed: 1))
         #expect(observed.probes.map(\.reachesQuorum) == [hasQuorum])
-        #expect(observed.memberWAL != nil && observed.memberWAL?.commit?.index == (hasQuorum ? 40 : nil))
+        let committed: UInt64 = claimsToLead ? 42 : 40
+        #expect(observed.memberWAL != nil && observed.memberWAL?.commit?.index == (hasQuorum ? committed : nil))
     }
 
     @Test("The time of a silent member's newest WAL segment is read")
