@@ -29,7 +29,7 @@ extension BackupWriter: Fielded {
         list.field("host", &self.host, .text, "The host of the controller that writes the backups.")
         list.field("standby", &self.isPassive, .bool, "Whether that is another controller.")
         list.field(
-            "standbyHosts", &self.standbyHosts, .list(of: .text), "The hosts that are ready to take over.",
+            "standbyHosts", &self.standbyHosts, .list(of: .text), "The hosts that last reported as ready.",
             isOmitted: self.standbyHosts.isEmpty)
         list.field(
             "stoppedHosts", &self.stoppedHosts, .list(of: .text),
@@ -41,6 +41,15 @@ extension BackupWriter: Fielded {
 extension EtcdClusterStatus {
     /// Whether another controller writes this external cluster's backups, and maintains it.
     package var isPassive: Bool { self.backup.writer?.isPassive == true }
+
+    /// The writer's `standbyHosts`, for people. A lost host's last report outlives it by minutes, but its member, which kubeadm
+    /// names after it, fails at once.
+    package var reportedStandbys: [String] {
+        (self.backup.writer?.standbyHosts ?? []).map { host in
+            let isInDoubt = self.members.contains { $0.name.lowercased() == host.lowercased() && $0.state == .unhealthy }
+            return isInDoubt ? "\(host) (may be down)" : host
+        }
+    }
 
     /// Whether the cluster at this controller's endpoints is another one than that whose backups the store has.
     package var isExcluded: Bool { self.isPassive && self.conditions.has(.standby, .false) }

@@ -22,4 +22,17 @@ struct CheckOutputTests {
         }
         #expect(check.document["findings"]?.sequence?.count { $0["message"]?.string?.contains(cause) == true } == 2)
     }
+
+    @Test("A standby whose member is unhealthy is not called ready, although its last report says so")
+    func lostStandby() {
+        var cluster = Samples.cluster()
+        cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: "h1", isPassive: false)
+        cluster.status.backup.writer?.standbyHosts = ["h2", "H3"]
+        cluster.status.members = [MemberStatus(name: "h2"), MemberStatus(name: "h3")]
+        cluster.status.members[0].state = .ready
+        cluster.status.members[1].state = .unhealthy
+        var check = BackupCheck(now: Samples.now, maxAge: nil, maxVerificationAge: nil)
+        check.add(cluster, BackupReport(time: Samples.now))
+        #expect(check.lines.contains { $0.hasSuffix("up to five minutes old: h2, H3 (may be down)") }, "\(check.lines)")
+    }
 }

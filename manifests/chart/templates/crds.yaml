@@ -2604,7 +2604,7 @@ spec:
                         type: array
                         items:
                           type: string
-                        description: The hosts that are ready to take over.
+                        description: The hosts that last reported as ready.
                       stoppedHosts:
                         type: array
                         items:

@@ -99,8 +99,9 @@ package struct BackupCheck {
         }
         self.add(findings, of: cluster)
         if let writer = status.backup.writer, !writer.host.isEmpty, !status.isWriterUnconfirmed, !status.isExcluded {
-            let standbys = writer.standbyHosts.isEmpty ? "none" : writer.standbyHosts.joined(separator: ", ")
-            self.add(name, "the writer is \(writer.host); ready to take over: \(standbys)", severity: .info)
+            let standbys = writer.standbyHosts.isEmpty ? "none" : status.reportedStandbys.joined(separator: ", ")
+            let message = "the writer is \(writer.host); standbys, by reports up to five minutes old: \(standbys)"
+            self.add(name, message, severity: .info)
         }
         if let replica = status.backup.replica, replica.phase == .following, replica.lastMatch != nil {
             self.add("\(name), replica", replica.summary(at: self.now), isGood: true)

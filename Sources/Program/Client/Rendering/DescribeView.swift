@@ -228,7 +228,7 @@ package struct DescribeView {
                     ? ", for another cluster than this host's"
                     : writer.isPassive ? "; this controller stands by, and sees changes to the backups up to a minute late" : ""
             fields.append(("Writer", (writer.host.isEmpty ? "none" : writer.host) + role))
-            let others = writer.standbyHosts + writer.stoppedHosts.map { "\($0) (not ready)" }
+            let others = self.cluster.status.reportedStandbys + writer.stoppedHosts.map { "\($0) (not ready)" }
             if !others.isEmpty { fields.append(("Standbys", others.joined(separator: ", "))) }
         }
         let next = spec.suspend ? " (suspended)" : status.nextScheduledTime.map { ", next at \($0)" } ?? ""
