@@ -35,4 +35,19 @@ struct CheckOutputTests {
         check.add(cluster, BackupReport(time: Samples.now))
         #expect(check.lines.contains { $0.hasSuffix("up to five minutes old: h2, H3 (may be down)") }, "\(check.lines)")
     }
+
+    @Test("A lost quorum is named first, and fails only with the backups", arguments: [true, false])
+    func lostQuorum(isLagKnown: Bool) {
+        var cluster = Samples.cluster()
+        cluster.status.conditions = [
+            Condition(
+                type: "Quorate", status: .false, reason: .quorumLost, message: "Not responding: h2, h3.", observedGeneration: 2,
+                lastTransitionTime: Samples.now)
+        ]
+        cluster.status.backup.findings = isLagKnown ? [] : [BackupFinding(.unknown, "ArchiveLagUnknown", "It is not known.")]
+        var check = BackupCheck(now: Samples.now, maxAge: nil, maxVerificationAge: nil)
+        check.add(cluster, BackupReport(time: Samples.now))
+        let label = isLagKnown ? "INFO" : "FAIL"
+        #expect(check.lines.first == "\(label) \(cluster.metadata.name): the cluster has no quorum: Not responding: h2, h3.")
+    }
 }

@@ -86,6 +86,11 @@ package struct BackupCheck {
             self.add(name, standby.message, severity: standby.status == .true ? nil : severity)
             return self.add(findings.filter { $0.conditionKind != .standbyReady }, of: cluster)
         }
+        if let quorate = status.conditions[.quorate], quorate.status == .false, quorate.reason == .quorumLost {
+            // The verdict is about the backups, which may be complete without a quorum.
+            let isFailing = findings.contains { $0.severity.isFailure }
+            self.add(name, "the cluster has no quorum: \(quorate.message)", severity: isFailing ? Severity.critical : .info)
+        }
         if report.isStoreUnreadable || report.isOutOfDate {
             self.add(name, report.notes.first ?? "the backup store cannot be read", isGood: false)
         } else if let latest = (report.stored ?? report.window)?.latest {
