@@ -37,9 +37,11 @@ extension Alert {
     }
 
     /// Only clusters that have served clients before, or had a quarter of an hour to begin, with the alert's own minute.
+    /// A restore may leave no member to tell of it, so a recent quorum counts too, unless it may be a deleted namesake's.
     private static let onceMade =
         " and \(Self.sameCluster) (quorate_member_database_size_bytes > 0 "
-        + "or quorate_cluster_quorate offset 14m == 0)"
+        + "or quorate_cluster_quorate offset 14m == 0 or max_over_time(quorate_cluster_quorate[15m]) == 1 "
+        + "unless \(Self.sameCluster) min_over_time(quorate_cluster_monitored[15m]) == 0)"
 
     /// The last value that each controller exported for each cluster within a day. It is 0 for a deleted one.
     static let lastMonitored = "last_over_time(quorate_cluster_monitored[1d])"

@@ -260,6 +260,28 @@ tests:
     eval_time: 5m
     exp_samples:
     - {labels: "{alertname='EtcdDrillFailed',namespace='shop',cluster='DrillFailed'}", value: 1}
+# A restore is stuck without members, and so without their sizes. The other cluster was deleted, and is being made again.
+- interval: 1m
+  input_series:
+  - {series: "quorate_leader{instance='a'}", values: "1+0x30"}
+  - {series: "quorate_cluster_quorate{namespace='shop',cluster='stuck'}", values: "1+0x4 0+0x25"}
+  - {series: "quorate_cluster_condition{namespace='shop',cluster='stuck',type='Quorate',status='false'}", values: "0+0x4 1+0x25"}
+  - {series: "quorate_cluster_planned_disruption{namespace='shop',cluster='stuck'}", values: "0+0x4 1 1 0+0x23"}
+  - {series: "quorate_cluster_monitored{namespace='shop',cluster='stuck',uid='a'}", values: "1+0x30"}
+  - {series: "quorate_cluster_quorate{namespace='shop',cluster='again'}", values: "1+0x4 0+0x5 1+0x19"}
+  - {series: "quorate_cluster_condition{namespace='shop',cluster='again',type='Quorate',status='false'}", values: "0+0x4 1+0x5 0+0x19"}
+  - {series: "quorate_cluster_monitored{namespace='shop',cluster='again',uid='b'}", values: "1+0x4 0+0x25"}
+  - {series: "quorate_cluster_monitored{namespace='shop',cluster='again',uid='c'}", values: "_x5 1+0x25"}
+  promql_expr_test:
+  - expr: count by (alertname, namespace, cluster) (ALERTS{alertstate='firing'})
+    eval_time: 8m
+    exp_samples:
+    - {labels: "{alertname='EtcdQuorumLost',namespace='shop',cluster='stuck'}", value: 1}
+  # It fires without a break from then on.
+  - expr: sum by (cluster) (count_over_time(ALERTS{alertstate='firing'}[30m]))
+    eval_time: 30m
+    exp_samples:
+    - {labels: "{cluster='stuck'}", value: 23}
 # Findings, with and without an alert of their own.
 - interval: 1m
   input_series:
