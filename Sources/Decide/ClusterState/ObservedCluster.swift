@@ -147,6 +147,8 @@ package struct MemberProbe: Sendable, Hashable {
     /// Whether a linearizable read through it was confirmed by a quorum. One is tried only if it refuses the controller, or if
     /// the controller does not reach the leader and a majority.
     package var reachesQuorum = false
+    /// Whether it names a leader, but its log stands still behind the others', and a linearizable read through it timed out.
+    package var isStalled = false
     /// When its WAL was last written, by its host's clock. Read only if it does not respond, and no quorum was seen.
     package var walModified: Timestamp?
     /// Whether the controller's credentials are at fault. A member without a quorum cannot check a password, so it refuses the

@@ -171,6 +171,13 @@ struct DiagnosisTests {
         #expect(decision.status.backup.findings.contains { $0.reason == "StandbyStopped" && $0.message.hasPrefix("cp-2") })
     }
 
+    @Test("A follower that names a leader but serves no reads is not ready")
+    func stalledFollower() {
+        let status = self.decision { $0.observed.probes[1].isStalled = true }.status
+        #expect(status.members.map(\.state) == [.ready, .unhealthy, .ready] && status.readyReplicas == 2)
+        #expect(status.conditions[.degraded]?.message.contains("linearizable reads through it time out") == true)
+    }
+
     /// Makes every member's file 64 MiB, half of it free, and raises NOSPACE.
     private mutating func fill() {
         self.observed.alarms = [AlarmMember(memberID: 1, alarm: .noSpace)]

@@ -67,6 +67,7 @@ package struct ExternalProbe: Sendable {
         where external.hiddenMembers.contains(member.id) {
             observed.probes[place].failure = "no client URL leads to it from here"
         }
+        await observed.findStalledFollowers(since: status) { self.connect($0) }
         observed.external = external
         return observed
     }

@@ -88,6 +88,7 @@ extension LiveObserver {
         let leader = Self.leader(observed, of: cluster.expectedClusterID(observed.probes))
         observed.membership = await self.membership(of: observed, leader)
         await self.addQuorumEvidence(of: cluster, leader, &observed)
+        await observed.findStalledFollowers(since: cluster.status) { self.connect([$0], timeout: Self.probeTimeout) }
         let witness = observed.probes.first { $0.reachesQuorum && $0.status != nil }?.name
         observed.alarms = await self.alarms(of: observed, leader ?? witness)
         observed.userRefusal = await self.userRefusal(of: observed, leader)

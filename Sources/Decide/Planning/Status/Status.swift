@@ -151,6 +151,7 @@ extension DecisionBuilder {
             member.errors = [message]
         }
         if view.response == nil, view.name == self.jobs.defragmentingMember { member.errors.append("it is being defragmented") }
+        if self.isStalled(view) { member.errors.append(Self.stalledFollower) }
         member.isUnreachable = self.memory.reportedUnreachable[view.name] == true
         if member.isUnreachable { member.errors.append(self.unreachable(view)) }
         if view.process?.data == .lost { member.errors.append("its data directory is lost") }
@@ -181,6 +182,7 @@ extension DecisionBuilder {
         }
         if view.isLost { return .unhealthy }
         if view.isAdopted { return view.isHealthy ? .removing : .unhealthy }
+        if self.isStalled(view) { return .unhealthy }
         if view.isHealthy { return view.isLearner ? .learner : .ready }
         // Without a quorum, most of the hidden members must be down.
         if let id = view.id, self.input.observed.external?.hiddenMembers.contains(id) == true, !view.isLearner,
@@ -192,6 +194,12 @@ extension DecisionBuilder {
         if self.status.isDormant, !view.isRunning { return .stopped }
         let wasReady = view.previous?.state == .ready || view.previous?.state == .unhealthy || view.previous?.state == .stopped
         return wasReady || view.isUnmanaged ? .unhealthy : .starting
+    }
+
+    static let stalledFollower = "its log does not advance, and linearizable reads through it time out"
+
+    func isStalled(_ view: MemberView) -> Bool {
+        view.isHealthy && self.input.observed.probes.contains { $0.isStalled && $0.name == view.name }
     }
 
     private func role(of view: MemberView) -> String {

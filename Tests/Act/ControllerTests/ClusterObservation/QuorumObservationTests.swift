@@ -46,6 +46,28 @@ struct QuorumObservationTests {
         #expect(observed.memberWAL != nil && observed.memberWAL?.commit?.index == (hasQuorum ? committed : nil))
     }
 
+    @Test("A follower is stalled if its log stands still behind the leader's, and a read times out", arguments: [true, false])
+    func stalled(timesOut: Bool) async {
+        let connector = FakeConnector(
+            status: { _ throws(EtcdError) in StatusResponse() },
+            range: { _ throws(EtcdError) in throw EtcdError(timesOut ? .deadlineExceeded : .permissionDenied, "no") })
+        var (observed, last) = (ObservedCluster(), EtcdClusterStatus())
+        // The leader, one that stands still, one that advances, and one that has everything.
+        let indexes: [(before: UInt64, now: UInt64)] = [(19, 30), (19, 19), (19, 25), (30, 30)]
+        for (place, index) in indexes.enumerated() {
+            var status = StatusResponse()
+            status.header = ResponseHeader(clusterID: 9, memberID: UInt64(place + 1), revision: 1, raftTerm: 2)
+            (status.leader, status.raftIndex) = (1, index.now)
+            var (probe, member) = (MemberProbe(name: "m\(place)", status: status), MemberStatus(name: "m\(place)"))
+            probe.endpoint = "http://m\(place):2379"
+            (member.state, member.raftIndex) = (.ready, index.before)
+            observed.probes.append(probe)
+            last.members.append(member)
+        }
+        await observed.findStalledFollowers(since: last) { MemberReader(connector, to: [$0], timeout: .seconds(1), as: nil) }
+        #expect(observed.probes.map(\.isStalled) == [false, timesOut, false, false])
+    }
+
     @Test("The time of a silent member's newest WAL segment is read")
     func silent() async throws {
         let disk = SimulatedDisk(seed: 1)
