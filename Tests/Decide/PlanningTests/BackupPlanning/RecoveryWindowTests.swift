@@ -71,6 +71,18 @@ struct RecoveryWindowTests {
         #expect(report.revisionOnly == (isPurged ? [] : report.gaps))
     }
 
+    @Test("A new writer lacks a snapshot only if its archive begins after the former writer's ends", arguments: [true, false])
+    func takeover(hasGap: Bool) throws {
+        var (input, _) = try Self.afterOutage(writes: 25)
+        let first = try #require(input.observed.snapshots?.snapshots.first).lastEntry
+        input.cluster.spec.external = ExternalSpec()
+        input.cluster.status.timelineID = input.observed.archive?.clusterID
+        input.observed.external = ExternalObservation()
+        input.observed.archive?.base = LogPosition(index: first + (hasGap ? 30 : 10), term: 1)
+        let reasons = DecisionBuilder(input).backupFindings(input.cluster.status).map(\.reason)
+        #expect(reasons.contains("NoSnapshot") == hasGap, "\(reasons)")
+    }
+
     @Test("After a gap it begins no earlier than the time mark of the next snapshot's last entry")
     func snapshotAfterGap() throws {
         var (input, start) = try Self.afterOutage(writes: 25)

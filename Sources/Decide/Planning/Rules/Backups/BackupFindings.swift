@@ -34,11 +34,20 @@ extension DecisionBuilder {
         writer.recentDamage = self.recentDamage
         writer.rollbackNotice = self.rollbackNotice
         writer.archiveDamage = self.archiveDamage
-        writer.lacksBase = self.lacksBase
+        writer.lacksBase = self.lacksBase && !self.continuesStoredArchive
         writer.hasUnsavedUsers = self.hasUnsavedUsers
         writer.unknownZone = self.unknownBackupZone
         writer.splitBrain = self.blocked.filter { $0.action == Self.splitBrainAction }
         return BackupVerdict.findings(in: writer.stores(self.catalog, divergences: self.divergences), writer: writer)
+    }
+
+    /// Whether the store leads from a snapshot into this controller's archive without a gap, as it does after a takeover.
+    private var continuesStoredArchive: Bool {
+        guard self.mode.archivesFromWatch, self.uncoveredInterruption == nil, self.status.backup.divergences.isEmpty,
+            let archive = self.input.observed.archive, let timeline = self.catalog[self.status.currentTimeline],
+            timeline.clusterID == archive.clusterID, let snapshot = timeline.snapshots.last
+        else { return false }
+        return timeline.ranges.contains { $0.after <= snapshot.lastEntry && archive.base.index <= $0.last }
     }
 
     private var stalledSnapshot: ClusterMemory.Failure? {
