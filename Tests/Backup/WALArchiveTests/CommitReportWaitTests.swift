@@ -123,6 +123,17 @@ struct CommitReportWaitTests {
         #expect(try self.runs() == [0...8])
     }
 
+    @Test("Two writes after an idle period leave no gap, although the first stays unconfirmed")
+    func writesAfterIdling() throws {
+        try self.write(1...1, commit: 1)
+        for second in [0, 4] { try self.round(at: second, self.report(1, at: second)) }
+        try self.write(2...2, commit: 2)
+        try self.round(at: 9, self.report(1, at: 4))
+        try self.write(3...3, commit: 3)
+        try self.round(at: 11, self.report(3, at: 11))
+        #expect(try self.runs() == [0...11])
+    }
+
     @Test("It has what was committed during a wait that no report has ended")
     func writesDuringTheWait() throws {
         try self.cutPower()

@@ -149,8 +149,8 @@ final class OpenArchive {
         }
         guard let last = entries.last else { return }
         let isLate = self.beginsWindow(through: last.index, at: now) || now - self.caughtUpAt > TimeRun.maxInterval
-        // The end of a long idle period must not look like an outage.
-        if let markedAt, let completeUntil, completeUntil > markedAt, now - markedAt > TimeRun.maxInterval {
+        // The end of a long idle period must not look like an outage. An unconfirmed mark may never count.
+        if let markedAt, let completeUntil, completeUntil > markedAt, isUnconfirmed || now - markedAt > TimeRun.maxInterval {
             try self.mark(self.position.index, completeUntil)
         }
         precondition(entries[0].index == self.position.index + 1, "an archive has no gaps")
