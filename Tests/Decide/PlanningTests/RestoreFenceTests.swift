@@ -163,6 +163,28 @@ struct RestoreFenceTests {
         #expect(sources.count == 3 && Set(sources) == Set(play.model.movedAside), "\(sources)")
     }
 
+    @Test("What an unfinished restore wrote is not kept for an undo of the one that replaced it", arguments: [true, false])
+    func returnedAfterUnfinished(afterUnfinished: Bool) {
+        var play = Play.onHosts()
+        let (id, old) = (play.status.clusterID, play.followerHosts)
+        for host in old { play.model.cut(host) }
+        play.step(for: .seconds(5))
+        play.requests.restores = [Self.rollback(play, isFenced: true)]
+        play.expect { $0.status.clusterID != id && $0.status.readyReplicas == 3 && $0.status.operation == nil }
+        if afterUnfinished { play.cluster.status.lastRestore?.movedAsideAs = "r" }
+        for host in old { play.model.cut(host, isCut: false) }
+        var labels: [String] = []
+        for _ in 0..<100 where labels.isEmpty {
+            var input = play.input
+            for index in input.observed.processes.indices {
+                input.observed.processes[index].origin = RestoredData(revision: 1, startRevision: 1, sources: [])
+            }
+            if case .retire(_, let label)? = decide(input).action { labels.append(label) }
+            play.step()
+        }
+        #expect(labels == [afterUnfinished ? "removed" : "r"])
+    }
+
     @Test("An old majority that returns is stopped while a member of the restored cluster cannot start")
     func returnedWhileStartFails() {
         var play = Play.onHosts()

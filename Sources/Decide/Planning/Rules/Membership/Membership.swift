@@ -443,7 +443,8 @@ extension MembershipRules {
         }
         guard let entry = member.entry else {
             // An undo finds the data of the replaced cluster by the label of the restore.
-            let restore: String? = member.process?.hasUsedData == true ? self.memory.leftBehind[name] : nil
+            let isOld = member.process?.hasOldData(afterUnfinished: self.status.lastRestore?.movedAsideAs != nil) == true
+            let restore: String? = isOld ? self.memory.leftBehind[name] : nil
             return self.clearPlace(name, label: id.map { String($0, radix: 16) } ?? restore ?? "removed")
         }
         // The spec may want more members by now: then this one stays.

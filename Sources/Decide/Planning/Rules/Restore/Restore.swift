@@ -403,7 +403,8 @@ extension RestoreRules {
     /// Moves aside the data of old members whose hosts were unreachable at that step. It may have the last writes.
     private mutating func moveReturnedAside(_ restoration: Restoration) -> RuleResult? {
         if let result = self.stopReturned(besides: restoration.member) { return result }
-        for member in self.view.members where member.name != restoration.member && member.process?.hasUsedData == true {
+        for member in self.view.members where member.name != restoration.member {
+            guard member.process?.hasOldData(afterUnfinished: restoration.inheritedLabel != nil) == true else { continue }
             let action = Action.retire(member: member.name, label: restoration.label)
             if let result = self.act(action, why: "\(member.name) is back with old data.", yielding: true) { return result }
         }
@@ -529,7 +530,10 @@ extension RuleContext {
 
 extension MemberProcess {
     /// Whether it is reachable and has data, other than what a restore wrote for a member that then never started.
-    var hasUsedData: Bool { !self.isUnreachable && self.data == .present && (self.origin == nil || self.lastTuning != nil) }
+    /// - Parameter afterUnfinished: Whether the restore replaced an unfinished one, whose member may have started too.
+    func hasOldData(afterUnfinished: Bool) -> Bool {
+        !self.isUnreachable && self.data == .present && (self.origin == nil || self.lastTuning != nil && !afterUnfinished)
+    }
 }
 
 extension EtcdRestore {
