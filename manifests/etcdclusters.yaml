@@ -3286,6 +3286,11 @@ spec:
                 items:
                   type: string
                 description: Fingerprints of the restore requests that have run, and are not run again.
+              leftBehind:
+                type: object
+                additionalProperties:
+                  type: string
+                description: Old members whose data is not moved aside yet, each with the restore that replaced it.
               adoption:
                 type: object
                 required:

@@ -52,6 +52,8 @@ package struct EtcdClusterStatus: Sendable, Hashable {
     package var lastRestore: LastRestore?
     /// The fingerprints of the restore requests that the data has been through, oldest first.
     package var completedRestores: [String] = []
+    /// Old members that a restore could not move aside, each with the label that their data gets when their hosts are back.
+    package var leftBehind: [String: String] = [:]
     /// Nil where no running cluster was adopted.
     @Indirect package var adoption: AdoptionStatus?
     @Indirect package var hibernation: HibernationStatus?

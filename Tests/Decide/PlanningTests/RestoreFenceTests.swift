@@ -155,8 +155,8 @@ struct RestoreFenceTests {
         play.step(for: .seconds(5))
         play.requests.restores = [Self.rollback(play, isFenced: true)]
         play.expect { $0.status.clusterID != id && $0.status.readyReplicas == 3 && $0.status.operation == nil }
-        // Running members show a restarted controller which cluster they are of.
-        if isRunning { play.memory = ClusterMemory() }
+        // The controller restarts.
+        play.memory = ClusterMemory()
         for host in old { play.model.cut(host, isCut: false) }
         play.expect { $0.isSettled }
         let sources = DecisionBuilder(play.input).undoSources

@@ -524,6 +524,7 @@ struct Maker {
         status.lastRestore?.sourceClusterID = self.maybe { $0.text() }
         status.lastRestore?.predecessorUID = self.maybe { $0.text() }
         status.completedRestores = status.lastRestore == nil ? [] : [self.text()]
+        status.leftBehind = status.lastRestore.map { ["orders-1": $0.name] } ?? [:]
         status.adoption = self.maybe { make in
             var adoption = AdoptionStatus(source: make.adoption(isInPods: make.pick([true, false])))
             adoption.members = make.list { make in

@@ -28,6 +28,7 @@ extension EtcdCluster {
             self.status.operation, self.status.restart, self.status.lastRestore
         )
         status.completedRestores = self.status.completedRestores
+        status.leftBehind = self.status.leftBehind
         status.acceptedRequests = self.status.acceptedRequests
         status.operation?.details[progressDetail] = nil
         status.hibernation = self.status.hibernation

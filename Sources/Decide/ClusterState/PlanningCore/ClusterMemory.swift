@@ -54,8 +54,6 @@ package struct ClusterMemory: Sendable, Hashable {
     package var troublesSince: Timestamp?
     /// Where data was moved to, until the operation's details hold it.
     package var movedAside: [String] = []
-    /// Old members that a restore could not move aside, each with the label of that restore.
-    package var leftBehind: [String: String] = [:]
     package var absences = Absences()
     /// Members whose processes ended, until it is known how.
     package var vanished: Set<String> = []

@@ -60,6 +60,10 @@ extension EtcdClusterStatus: DefaultFielded {
             "Fingerprints of the restore requests that have run, and are not run again.",
             isOmitted: self.completedRestores.isEmpty)
         list.field(
+            "leftBehind", &self.leftBehind, .map(of: .text, key: { _ in nil }),
+            "Old members whose data is not moved aside yet, each with the restore that replaced it.",
+            isOmitted: self.leftBehind.isEmpty)
+        list.field(
             "adoption", &self.adoption, .object, "The progress of an adoption, if any.")
         list.field("hibernation", &self.hibernation, .object, "The progress of a hibernation, if any.")
         list.field("standby", &self.standby, .object, "The source and the lag of a standby cluster.")

@@ -57,7 +57,7 @@ package struct MembershipState: AreaState {
         self.restarts = all.memory.restarts
         self.caughtUp = all.memory.caughtUp
         self.strays = all.memory.strays
-        self.leftBehind = all.memory.leftBehind
+        self.leftBehind = all.status.leftBehind
         self.abandonedLearners = all.memory.abandonedLearners
         self.failedHosts = all.memory.failedHosts
         self.reportedUnreachable = all.memory.reportedUnreachable
@@ -87,7 +87,7 @@ package struct MembershipState: AreaState {
         all.memory.restarts = self.restarts
         all.memory.caughtUp = self.caughtUp
         all.memory.strays = self.strays
-        all.memory.leftBehind = self.leftBehind
+        all.status.leftBehind = self.leftBehind
         all.memory.abandonedLearners = self.abandonedLearners
         all.memory.failedHosts = self.failedHosts
         all.memory.reportedUnreachable = self.reportedUnreachable

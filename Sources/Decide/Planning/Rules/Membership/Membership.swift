@@ -444,7 +444,7 @@ extension MembershipRules {
         guard let entry = member.entry else {
             // An undo finds the data of the replaced cluster by the label of the restore.
             let isOld = member.process?.hasOldData(afterUnfinished: self.status.lastRestore?.movedAsideAs != nil) == true
-            let restore: String? = isOld ? self.memory.leftBehind[name] : nil
+            let restore: String? = isOld ? self.status.leftBehind[name] : nil
             return self.clearPlace(name, label: id.map { String($0, radix: 16) } ?? restore ?? "removed")
         }
         // The spec may want more members by now: then this one stays.
@@ -502,7 +502,7 @@ extension MembershipRules {
         for stray in strays { self.state.strays[stray.name, default: 0] += 1 }
         // Once a place is gone or listed, its name is that of a new member.
         let unlisted = self.view.abandoned + self.view.members.filter { $0.process != nil && $0.entry == nil }.map(\.name)
-        self.state.leftBehind = self.memory.leftBehind.filter { unlisted.contains($0.key) }
+        self.state.leftBehind = self.status.leftBehind.filter { unlisted.contains($0.key) }
     }
 
     /// Stops members of the cluster before a restore whose machines were away then, and are back.
@@ -513,8 +513,6 @@ extension MembershipRules {
             return self.view.isQuorate && self.view.isForeign(member)
         }.map(\.name)
         guard !foreign.isEmpty else { return nil }
-        // The controller may have restarted since the restore.
-        if let label = self.status.lastRestore?.label { self.state.leaveBehind(foreign, label: label) }
         let names = foreign.joined(separator: ", ")
         self.event(
             "FormerMembersStopped",
