@@ -178,6 +178,13 @@ struct DiagnosisTests {
         #expect(status.conditions[.degraded]?.message.contains("linearizable reads through it time out") == true)
     }
 
+    @Test("A member that was cut off just as it was promoted is not ready, although it names the leader")
+    func missedPromotion() {
+        let decision = self.decision { $0.observed.probes[1].status?.isLearner = true }
+        #expect(decision.status.readyReplicas == 2 && decision.status.conditions.has(.quorate, .true))
+        #expect(decision.memory.absences.unhealthy.keys.sorted() == [decision.status.members[1].name])
+    }
+
     /// Makes every member's file 64 MiB, half of it free, and raises NOSPACE.
     private mutating func fill() {
         self.observed.alarms = [AlarmMember(memberID: 1, alarm: .noSpace)]

@@ -76,8 +76,12 @@ package final class MemberView: Hashable {
         self.process?.place.clientURL ?? (self.adopted?.endpoint ?? self.externalEndpoint).flatMap { $0.isEmpty ? nil : $0 }
     }
     package var isLearner: Bool { self.entry?.isLearner ?? (self.response?.isLearner ?? (self.previous?.state == .learner)) }
-    /// It answers and follows a leader.
-    package var isHealthy: Bool {
+    /// It follows a leader, and in the role that etcd's list gives it.
+    package var isHealthy: Bool { self.namesLeader && !self.missesPromotion }
+    /// Whether it is a voter that still takes itself for a learner. A learner never campaigns, so it goes on naming its leader
+    /// for as long as it is cut off.
+    package var missesPromotion: Bool { self.entry?.isLearner == false && self.response?.isLearner == true }
+    fileprivate var namesLeader: Bool {
         (self.isRunning || self.isUnmanaged) && ((self.response?.leader ?? 0) != 0 || self.reachesQuorum)
     }
     /// Whether it is a voter that requires a login, and reached no quorum to check one.
@@ -246,7 +250,8 @@ package final class ClusterView {
             return false
         }
         let voters = self.voters
-        let following = voters.filter { $0.isHealthy && $0.response?.leader == leaderID }
+        // A new voter learns of its promotion a moment after the leader, and is part of the quorum meanwhile.
+        let following = voters.filter { $0.namesLeader && $0.response?.leader == leaderID }
         return following.count >= ClusterView.quorum(of: voters.count)
     }()
 

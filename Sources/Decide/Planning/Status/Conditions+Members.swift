@@ -95,6 +95,7 @@ extension Conditions {
         if let disruption = member.disruption { return disruption.rawValue.lowercased() }
         if view.isUnreachable { return self.builder.unreachable(view) }
         if self.builder.isStalled(view) { return DecisionBuilder.stalledFollower }
+        if view.missesPromotion { return "promoted, but it has not heard of that from the leader" }
         if view.externalEndpoint != nil {
             return view.response == nil ? "unreachable" : view.isHealthy ? "a learner" : "without a leader"
         }
