@@ -27,11 +27,14 @@ class HeartbeatReceiver:
     def __init__(self) -> None:
         #: When each URL's path was last requested, by `time.monotonic()`.
         self.received_at: dict[str, float] = {}
-        received_at = self.received_at
+        #: The same, by path and sender's address. Protected hosts share a URL.
+        self.received_from: dict[tuple[str, str], float] = {}
+        received_at, received_from = self.received_at, self.received_from
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self) -> None:
-                received_at[self.path.lstrip("/")] = time.monotonic()
+                label = self.path.lstrip("/")
+                received_at[label] = received_from[label, self.client_address[0]] = time.monotonic()
                 self.send_response(204)
                 self.end_headers()
 

@@ -105,7 +105,11 @@ def _heartbeat_agrees(world: World, cluster: Cluster, checked: Verdict) -> Probl
     if not checked.passes:
         since = time.monotonic()
         if age < 4 and wait_for(lambda: world.heartbeats.received_at.get(cluster.label, 0) > since, 4):
-            return f"heartbeat-continues-but-check-fails:{checked.failure}", checked.text
+            # A host that has lost the store cannot know that another has taken over. That one answers for its own heartbeat.
+            sent_at = world.heartbeats.received_from
+            senders = [host for host in cluster.controllers if sent_at.get((cluster.label, host.address), 0) > since]
+            if not senders or not all(verdict(world, cluster, host).passes for host in senders):
+                return f"heartbeat-continues-but-check-fails:{checked.failure}", checked.text
     return None
 
 
