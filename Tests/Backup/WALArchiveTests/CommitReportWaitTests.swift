@@ -116,11 +116,23 @@ struct CommitReportWaitTests {
     func lateEntry() throws {
         try self.write(1...2, commit: 1)
         try self.round(at: 0, self.report(1, at: 0))
-        try self.round(at: 5, self.report(2, at: 1))
-        #expect(try self.points() == [0: 1, 5: 2])
+        try self.round(at: 7, self.report(2, at: 1))
+        #expect(try self.points() == [0: 1, 7: 2])
         #expect(try self.runs() == [0...0])
         try self.round(at: 12, self.report(2, at: 8))
         #expect(try self.runs() == [0...8])
+    }
+
+    @Test("A segment that is due stays open until its last mark is confirmed")
+    func confirmedBeforeClosing() throws {
+        try self.write(1...1, commit: 1)
+        for second in [0, 700, 1400] { try self.round(at: second, self.report(1, at: second)) }
+        let segment = try #require(self.archiver.spooled).segment
+        try self.write(2...2, commit: 2)
+        try self.round(at: 1406, self.report(1, at: 1400))
+        #expect(self.archiver.spooled?.segment == segment)
+        try self.round(at: 1412, self.report(2, at: 1411))
+        #expect(self.archiver.spooled?.segment != segment)
     }
 
     @Test("Two writes after an idle period leave no gap, although the first stays unconfirmed")
@@ -128,7 +140,7 @@ struct CommitReportWaitTests {
         try self.write(1...1, commit: 1)
         for second in [0, 4] { try self.round(at: second, self.report(1, at: second)) }
         try self.write(2...2, commit: 2)
-        try self.round(at: 9, self.report(1, at: 4))
+        try self.round(at: 10, self.report(1, at: 4))
         try self.write(3...3, commit: 3)
         try self.round(at: 11, self.report(3, at: 11))
         #expect(try self.runs() == [0...11])

@@ -39,7 +39,7 @@ final class OpenArchive {
     /// If the clock goes back by no more than this, marks keep their order instead.
     private static let clockTolerance = Duration.seconds(1)
     /// For how long a commit report, or the previous entries, show that the member is part of a quorum.
-    private static let evidenceAge = Duration.seconds(3)
+    private static let evidenceAge = CommitReportWait.maxReportAge
     /// Segments are cut by this class alone, and grow as they are written.
     private static let configuration = WALConfiguration(segmentBytes: .max, commitIsDurable: true, preallocates: false)
 
@@ -212,6 +212,8 @@ final class OpenArchive {
         let (age, fill) = (now - self.openedAt, Double(self.log.segmentSize) / Double(self.settings.segmentBytes))
         let isFillingFast = self.settings.uploadDelay.map { age >= $0 && fill >= age / $0 / 2 } ?? false
         guard hasEntries, isForced || fill >= 1 || age >= self.settings.segmentAge || isFillingFast else { return nil }
+        // Only a mark in the same segment can confirm the last one, and the first write after an idle period finds it due.
+        if !isForced, fill < 1, let unconfirmed, now - unconfirmed.time < CommitReportWait.timeout { return nil }
         let name = "\(self.log.segment)"
         try self.log.append(WALSnapshot(index: self.position.index, term: self.position.term))
         try self.log.cut()

@@ -58,6 +58,8 @@ struct LostSpoolTests {
     func changeOfLeader(seed: UInt64) async throws {
         let world = try BackupFaultWorld(seed: seed)
         defer { world.killController() }
+        // A first write without a current report of the commit index would begin a new window.
+        world.reconcileInterval = .seconds(5)
         world.addCopy()
         world.startController()
         try await world.run(for: .seconds(90))
@@ -70,7 +72,6 @@ struct LostSpoolTests {
         try await world.run(for: .seconds(20))
         world.startController()
         for step in 0..<24 {
-            // This world reports the commit index only every 15 s, and a write long after a report begins a new window.
             if step == 5 { world.customWriter = nil }
             try await world.run(for: .seconds(5))
             #expect(world.status.backup.recoveryWindow?.earliest == before, "step \(step)")

@@ -33,7 +33,7 @@ final class BackupFaultWorld {
 
     static let maxLag: Duration = .seconds(30)
     static let identityPath = "/keys/identity"
-    /// The time between two writes, and between two turns of the archiver. The reconciler gets every third one.
+    /// The time between two writes, and between two turns of the archiver.
     private static let tick: Duration = .seconds(5)
     private static let identityKey = [UInt8](repeating: 1, count: 32)
 
@@ -56,6 +56,8 @@ final class BackupFaultWorld {
     /// Applies from the next start of the controller on.
     var quota: DiskQuota?
 
+    /// The time between two turns of the reconciler, each of which reports the commit index to the archiver.
+    var reconcileInterval = BackupFaultWorld.tick * 3
     /// Makes the next write instead of the default writer, without the ledger. The archiver then also reads the watch stream.
     var customWriter: ((SourceCluster) throws -> Void)?
     private(set) var ledger: WriteLedger
@@ -201,7 +203,7 @@ final class BackupFaultWorld {
             self.record(decision, failure, readyBefore: before)
             // As in production, an action or a new request is followed by another turn at once.
             let isBusy = decision.action != nil || decision.requeueAfter < .milliseconds(100)
-            self.nextReconcile = self.clock.uptime() + (isBusy ? .zero : Self.tick * 3)
+            self.nextReconcile = self.clock.uptime() + (isBusy ? .zero : self.reconcileInterval)
         }
         if controller.disk.isKilled { self.controller = nil }
     }
