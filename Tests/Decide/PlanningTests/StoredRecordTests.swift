@@ -26,6 +26,12 @@ struct StoredRecordTests {
         }
     }
 
+    @Test("The record of commit a11aa83 names the restore that left a member behind")
+    func leftBehind() throws {
+        let status = try Self.cluster(storedBy: "a11aa83").status
+        #expect(status.leftBehind == ["orders-2": "r"] && status.lastRestore?.label == "r")
+    }
+
     @Test("The restore that commit 22dd211 had begun still keeps all writes")
     func keepsAllWrites() throws {
         let stored = try #require(try Self.cluster(storedBy: "22dd211").status.operation)
