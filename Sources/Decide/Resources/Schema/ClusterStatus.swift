@@ -60,7 +60,7 @@ extension EtcdClusterStatus: DefaultFielded {
             "Fingerprints of the restore requests that have run, and are not run again.",
             isOmitted: self.completedRestores.isEmpty)
         list.field(
-            "leftBehind", &self.leftBehind, .map(of: .text, key: { _ in nil }),
+            "leftBehind", &self.leftBehind, .map(of: .text),
             "Old members whose data is not moved aside yet, each with the restore that replaced it.",
             isOmitted: self.leftBehind.isEmpty)
         list.field(
