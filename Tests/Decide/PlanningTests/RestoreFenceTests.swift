@@ -157,8 +157,13 @@ struct RestoreFenceTests {
         play.expect { $0.status.clusterID != id && $0.status.readyReplicas == 3 && $0.status.operation == nil }
         // The controller restarts.
         play.memory = ClusterMemory()
+        // One that has lost its state does not know the absent hosts' places.
+        var input = play.input
+        input.observed.processes.removeAll { $0.isUnreachable }
+        #expect(decide(input).status.leftBehind.count == 2)
         for host in old { play.model.cut(host, isCut: false) }
         play.expect { $0.isSettled }
+        #expect(play.status.leftBehind.isEmpty)
         let sources = DecisionBuilder(play.input).undoSources
         #expect(sources.count == 3 && Set(sources) == Set(play.model.movedAside), "\(sources)")
     }

@@ -482,6 +482,7 @@ extension MembershipRules {
 
     private mutating func completeRemoval(of name: String, isReplaced: Bool) -> RuleResult? {
         let isAway = self.view.abandoned.contains(name)
+        if !isAway { self.state.leftBehind[name] = nil }
         let place = self.runtime.hostNoun
         let rest =
             self.wayBackOfRemoved
@@ -500,9 +501,8 @@ extension MembershipRules {
         let strays = self.view.members.filter { $0.process != nil && $0.entry == nil && $0.name != self.operation?.member }
         self.state.strays = self.memory.strays.filter { name, _ in strays.contains { $0.name == name } }
         for stray in strays { self.state.strays[stray.name, default: 0] += 1 }
-        // Once a place is gone or listed, its name is that of a new member.
-        let unlisted = self.view.abandoned + self.view.members.filter { $0.process != nil && $0.entry == nil }.map(\.name)
-        self.state.leftBehind = self.status.leftBehind.filter { unlisted.contains($0.key) }
+        // A name that is listed is that of a new member. A place that is not observed may still come back.
+        self.state.leftBehind = self.status.leftBehind.filter { self.view[$0.key]?.entry == nil }
     }
 
     /// Stops members of the cluster before a restore whose machines were away then, and are back.
