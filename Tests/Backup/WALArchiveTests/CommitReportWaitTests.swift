@@ -123,6 +123,20 @@ struct CommitReportWaitTests {
         #expect(try self.runs() == [0...8])
     }
 
+    @Test("A backlog begins a window only once all of it is archived")
+    func partialBacklog() throws {
+        try self.write(1...1, commit: 1)
+        try self.round(at: 0, self.report(1, at: 0))
+        for (second, index) in [(100, 2), (101, 3)] as [(Int, UInt64)] {
+            try self.write(index...index, commit: index)
+            try self.round(at: second, self.report(4, at: 100))
+            #expect(try self.runs() == [0...0])
+        }
+        try self.write(4...4, commit: 4)
+        try self.round(at: 102, self.report(4, at: 100))
+        #expect(try self.runs() == [0...0, 100...100])
+    }
+
     @Test("A segment that is due stays open until its last mark is confirmed")
     func confirmedBeforeClosing() throws {
         try self.write(1...1, commit: 1)

@@ -158,9 +158,11 @@ final class OpenArchive {
         try self.log.append(entries, HardState(term: self.position.term, vote: 0, commit: self.position.index))
         self.position = LogPosition(index: last.index, term: last.term)
         self.quietSince = now
-        // A backlog has one time, however long it takes to read: a time in between would select the wrong entry.
+        // A backlog has one time, however long it takes to read: a time in between would select the wrong entry. That
+        // time is confirmed only by its last entry, because the member may purge its WAL before that is read.
         if let backlog {
-            try self.mark(min(backlog.index, last.index), backlog.time, isUnconfirmed: backlog.isUnconfirmed)
+            let isPartial = last.index < backlog.index
+            try self.mark(min(backlog.index, last.index), backlog.time, isUnconfirmed: backlog.isUnconfirmed || isPartial)
             if last.index >= backlog.index { self.backlog = nil }
             if last.index <= backlog.index { return }
         }
@@ -168,7 +170,7 @@ final class OpenArchive {
             self.backlog = TimeMark(index: commit, time: now)
             self.backlog?.isUnconfirmed = isUnconfirmed
         }
-        try self.mark(last.index, now, isUnconfirmed: isUnconfirmed)
+        try self.mark(last.index, now, isUnconfirmed: isUnconfirmed || self.backlog != nil)
     }
 
     /// Notes that nothing was committed until then but what is here. A quiet log is marked now and then, which proves that
