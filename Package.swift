@@ -244,6 +244,10 @@ let libraries: [(url: String, version: Version, products: String)] = [
 /// Set by `scripts/quickstart`, which does not need ``hotModules`` optimised.
 let isUnoptimised = Context.environment["QUORATE_UNOPTIMISED"] != nil
 
+/// Set by `.ci/run`. One compiler process for each module makes a clean debug build a third faster, but then a change to one
+/// file compiles its whole module again.
+let compilesWholeModules = Context.environment["QUORATE_WHOLE_MODULES"] != nil
+
 /// Set by `scripts/checks/planted`, to compile the planted bugs.
 let isPlanted = Context.environment["QUORATE_PLANTED"] != nil
 
@@ -291,8 +295,11 @@ let settings: [SwiftSetting] =
         .strictMemorySafety(),
         // Keeps LLVM from removing a store because another basic block overwrites it. In an async function, Swift 6.3 does so
         // even if that block never runs: `do { return (key, try await value()) } catch { return (key, nil) }` loses its key.
-        .unsafeFlags(["-Xllvm", "-dse-memoryssa-otherbb-cost=1000"], .when(configuration: .release)),
+        .unsafeFlags(
+            ["-Xllvm", "-dse-memoryssa-otherbb-cost=1000"], compilesWholeModules ? nil : .when(configuration: .release)),
     ] + (Context.environment["CI"] == nil ? [] : [.treatAllWarnings(as: .error)])
+
+let wholeModuleFlags = names("-whole-module-optimization -num-threads 2 -no-emit-module-separately-wmo -disable-batch-mode")
 
 @MainActor func target(_ module: Module, in directory: String) -> Target {
     let dependencies = module.imports.map { name -> Target.Dependency in
@@ -302,6 +309,7 @@ let settings: [SwiftSetting] =
     let (name, path) = (module.name, "\(directory)/\(module.name)")
     let isHot = hotModules.contains(name) && !isUnoptimised
     var settings = settings + (isHot ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : [])
+    if compilesWholeModules { settings.append(.unsafeFlags(wholeModuleFlags, .when(configuration: .debug))) }
     if isPlanted, plantingModules.contains(name) { settings.append(.define("QUORATE_PLANTED_BUGS")) }
     // Fixtures use `@testable import`, which a release build allows no other target.
     if name.hasSuffix("Tests") || name.hasSuffix("Fixtures") {

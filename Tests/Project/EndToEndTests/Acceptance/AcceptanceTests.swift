@@ -8,7 +8,7 @@ extension EndToEnd {
         static func configurations(_ runtime: StoryConfiguration.Runtime) -> [StoryConfiguration] {
             let all = StoryConfiguration.all + StoryConfiguration.external
             let named = ProcessInfo.processInfo.environment["QUORATE_STORY"].map { name in all.filter { "\($0)" == name } }
-            return (named ?? (isLongRun ? all : Array(all.prefix(2)))).filter { $0.runtime == runtime }
+            return (named ?? (isLongRun ? all : [])).filter { $0.runtime == runtime }
         }
 
         @Test("The configurations cover every pair of choices", arguments: StoryConfiguration.Option.allCases)

@@ -72,26 +72,6 @@ final class Story {
         ]
     }
 
-    /// The steps that a short run leaves to one of its two configurations. No later step may depend on them.
-    private static let sharedSteps: [String: StoryConfiguration.Runtime] = [
-        "compact and defragment": .pods, "compact and defragment on request": .processes,
-        "shorten the compaction retention, and revert": .pods, "replace a member": .pods, "restart the members": .processes,
-        "report ignored requests": .pods, "unmount the store": .pods, "mount another store": .pods, "drill": .processes,
-        "restore to the end of the archive": .processes, "edit a restore in a repository": .pods, "undelete": .processes,
-        "recover Kubernetes objects": .pods, "dashboard": .pods, "delete many keys": .pods,
-        "find an incident among routine writes": .processes,
-        "decrypt Secrets in a rehearsal": .processes, "keep a warm replica": .processes,
-        "wait for conditions": .pods, "withdraw a preview": .processes, "switch sites, and lose one": .processes,
-        "pin and remove a snapshot": .processes, "check and heartbeat": .processes, "lose the site and its store": .processes,
-        "find a tenant's log lines": .pods, "customize the pods": .pods,
-    ]
-
-    private func includes(_ step: String) -> Bool {
-        let isComplete =
-            isLongRun || ProcessEnvironment.variable("QUORATE_STORY") != nil || self.deployment is KubectlDeployment
-        return isComplete || [nil, self.configuration.runtime].contains(Self.sharedSteps[step])
-    }
-
     private init(_ configuration: StoryConfiguration, _ workspace: Workspace, _ deployment: any Deployment) async throws {
         self.configuration = configuration
         self.workspace = workspace
@@ -119,7 +99,7 @@ final class Story {
         if isLongRun, self.external == nil { try await self.perform("stay idle", self.stayIdle) }
         try await whilst([self.clients.runWriter, self.clients.runWatcher]) {
             try await self.perform("start the clients", self.checkClaims)
-            for (name, step) in self.external.map(self.steps(of:)) ?? self.steps where self.includes(name) {
+            for (name, step) in self.external.map(self.steps(of:)) ?? self.steps {
                 try await self.perform(name) {
                     try await step()
                     try await self.checkClaims()
