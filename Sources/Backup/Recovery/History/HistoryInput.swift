@@ -20,6 +20,8 @@ package struct HistoryInput: Sendable, Hashable {
     package var timeMarks: [TimeMark] = []
     /// Uses a snapshot whose hash is missing or wrong.
     package var skipsHashCheck = false
+    /// Takes what is readable of a damaged database among the sources, even if keys are lost or wrong; see ``Salvage``.
+    package var allowsDamagedDatabase = false
     /// Uses sources of different clusters as if they were of one.
     package var allowsForeignSources = false
     /// Refuses a member's WAL without any database, unless a damaged log is allowed. It is for files of unknown origin: a member

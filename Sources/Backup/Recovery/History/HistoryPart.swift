@@ -1,4 +1,6 @@
 internal import Backups
+internal import EtcdFiles
+internal import EtcdWire
 internal import Platform
 
 /// A part of a history, opened for replay: the files of one ``RecoveryPath``, members' files, or both.
@@ -24,8 +26,8 @@ struct HistoryPart {
         let writer = try DataDirectoryWriter(scratch, disk: disk)
         let summary = try DatabaseSummary.ofSnapshot(in: backups, writer: writer, disk: disk)
         let evidence = try RestoreEvidence(
-            input.sources, backups: backups?.path, summary: summary, from: backups?.base.firstNeededEntry ?? 0, disk: disk,
-            progress: progress)
+            input.sources, backups: backups?.path, summary: summary, from: backups?.base.firstNeededEntry ?? 0,
+            acceptsTruncated: input.allowsDamagedDatabase, disk: disk, progress: progress)
         self.writer = writer
         (self.input, self.backups, self.evidence, self.disk, self.progress) = (input, backups, evidence, disk, progress)
         do throws(LogChoice.Refusal) {
@@ -163,6 +165,22 @@ struct HistoryPart {
                 .init(index: mark.index, time: mark.time, evidence: "the WAL archive recorded it", isRepeatable: true))
         }
         return bounds
+    }
+
+    /// Leases that the logs say were granted, with their TTL.
+    func grants() throws(RecoveryError) -> [Int64: Int64] {
+        var grants: [Int64: Int64] = [:]
+        for log in self.evidence.logFacts {
+            _ = try LogWalk.run(
+                log.directory, segments: log.segments.map { "\($0.name)" }, disk: self.disk,
+                visit: { entry, _, _ in
+                    guard case .request(let request)? = try? EntryContent(entry),
+                        case .leaseGrant(let grant) = request.operation
+                    else { return }
+                    grants[grant.id] = grant.ttl
+                })
+        }
+        return grants
     }
 
     // MARK: The chosen log

@@ -100,7 +100,7 @@ package final class HistoryReader {
         let part = try HistoryPart(
             input, backups: backups, scratch: self.scratch, disk: self.catalog?.disk ?? self.disk, progress: self.progress)
         try part.evidence.checkCluster(input, hasCatalogedSnapshot: backups?.path.snapshot != nil)
-        try part.evidence.checkLogs()
+        if !input.options.allowsDamagedLog { try part.evidence.checkLogs() }
         try part.checkSnapshotsFollowRestore()
         if backups == nil { self.onlyPart = part }
         return part
@@ -286,10 +286,11 @@ package final class HistoryReader {
         input.sources = input.sources.map { $0 == table.path ? table.database : $0 }
         do throws(RecoveryError) {
             var built = try HistoryReader(input, scratch: self.scratch, disk: self.disk, progress: self.progress).build(target)
-            built.report = table.named(built.report)
+            built.report = table.alias.named(built.report)
+            built.report.notes = table.notes + built.report.notes
             return built
         } catch {
-            throw table.named(error)
+            throw table.alias.named(error)
         }
     }
 

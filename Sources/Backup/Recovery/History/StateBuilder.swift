@@ -36,9 +36,16 @@ struct StateBuilder {
 
     private var evidence: RestoreEvidence { self.part.evidence }
 
-    /// If it fails, the partial copy is removed.
+    /// If it fails, the partial copy is removed. A damaged database among the user's files is left to ``Salvage``.
     /// - Parameter target: Not a deletion, which ``HistoryReader`` turns into a revision.
     static func build(_ target: RestoreTarget, from part: HistoryPart) throws(RecoveryError) -> BuiltState {
+        do throws(RecoveryError) { return try Self.buildUnsalvaged(target, from: part) } catch {
+            guard let salvage = Salvage(after: error, to: target, in: part) else { throw error }
+            return try salvage.build()
+        }
+    }
+
+    static func buildUnsalvaged(_ target: RestoreTarget, from part: HistoryPart) throws(RecoveryError) -> BuiltState {
         try Self.withBuilder(target, part) { builder throws(RecoveryError) in
             // A built database is preferred even to a newer one, which needs a copy.
             if let base = try builder.builtBase() { return try builder.build(from: [base]) }
@@ -162,6 +169,9 @@ struct StateBuilder {
                 self.report.choices.append(
                     "of \(candidates.count) WALs, that of \(path) is used: it reaches furthest, to \(end)")
             }
+        }
+        if let source = self.evidence.sourceWithoutLog {
+            self.report.omit("\(source.path) has no WAL: the writes that its database lacks are not restored")
         }
         self.report.notes += self.evidence.logFacts.flatMap(\.findings).map { RecoveryError($0).description }
         self.report.notes += (self.part.backups?.notes ?? []) + self.evidence.unreadable.map { RecoveryError($0).description }
@@ -460,25 +470,10 @@ struct StateBuilder {
                 ? "revision \(newest) is after the target, and is not restored"
                 : "revisions \(revision + 1) to \(newest) are after the target, and are not restored")
         self.report.notes.append("users, roles and alarms are those of revision \(newest): a database keeps no history of them")
-        try Rewind(path: self.part.writer.database, disk: self.part.disk).run(to: revision, leases: self.grants()) { note in
+        try Rewind(path: self.part.writer.database, disk: self.part.disk).run(to: revision, leases: self.part.grants()) {
+            note in
             self.report.notes.append(note)
         }
-    }
-
-    /// Leases that the logs say were granted, with their TTL.
-    private func grants() throws(RecoveryError) -> [Int64: Int64] {
-        var grants: [Int64: Int64] = [:]
-        for log in self.evidence.logFacts {
-            _ = try LogWalk.run(
-                log.directory, segments: log.segments.map { "\($0.name)" }, disk: self.part.disk,
-                visit: { entry, _, _ in
-                    guard case .request(let request)? = try? EntryContent(entry),
-                        case .leaseGrant(let grant) = request.operation
-                    else { return }
-                    grants[grant.id] = grant.ttl
-                })
-        }
-        return grants
     }
 
     /// Reads the new database again, and checks it.

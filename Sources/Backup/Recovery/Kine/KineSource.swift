@@ -17,6 +17,7 @@ struct KineSource {
 
     /// The database that was made.
     var database: String { self.scratch.database }
+    var alias: SourceAlias { SourceAlias(path: self.path, database: self.database) }
 
     /// Whether a path is a file of SQLite's, such as kine's.
     static func isOne(_ path: String, disk: any Disk) throws(DiskError) -> Bool {
@@ -150,39 +151,6 @@ struct KineSource {
                 try self.transaction.commit()
             }
         }
-    }
-}
-
-extension KineSource {
-    /// What was said of the database that was made, said of the file.
-    func named(_ text: String) -> String {
-        var text = text[...]
-        var named = ""
-        while let range = text.firstRange(of: self.database) {
-            named += text[..<range.lowerBound] + self.path
-            text = text[range.upperBound...]
-        }
-        return named + text
-    }
-
-    func named(_ error: RecoveryError) -> RecoveryError {
-        var error = error
-        if error.file == self.database {
-            // An offset is one in the database.
-            error.file = self.path
-            error.offset = nil
-        }
-        error.what = self.named(error.what)
-        return error
-    }
-
-    func named(_ report: RestoreReport) -> RestoreReport {
-        var report = report
-        for index in report.parts.indices { report.parts[index].file = self.named(report.parts[index].file) }
-        report.choices = report.choices.map(self.named)
-        report.losses = report.losses.map(self.named)
-        report.notes = self.notes + report.notes.map(self.named)
-        return report
     }
 }
 

@@ -34,6 +34,11 @@ package enum Restore {
         try built.chooseBump(request)
         try built.becomeNewCluster(ClusterIdentity(SnapshotFileWriter.cluster), release: request.release)
         built.report.snapshotSHA256 = try output.publish(built.writer.database, progress: progress)
+        if built.report.salvage != nil {
+            try RecoveryError.onDisk { () throws(DiskError) in
+                try disk.writeAndSync(built.report.node.json(isPretty: true), to: "\(output.path).report.json")
+            }
+        }
         return built.report
     }
 

@@ -47,11 +47,11 @@ struct RestoreEvidence {
     ///   - backups: Files of a backup store.
     ///   - summary: Of their snapshot, which is then not opened.
     ///   - firstEntry: See ``RestoreBase/firstNeededEntry``.
+    ///   - acceptsTruncated: Whether a file among the paths may end anywhere, to be salvaged.
     /// - Throws: With ``RecoveryError/needsVerification``, if anything is wrong with segments that were only listed.
     init(
         _ paths: [String], backups: RecoveryPath? = nil, summary: DatabaseSummary? = nil, from firstEntry: UInt64 = 0,
-        disk: any Disk,
-        progress: ProgressReport?
+        acceptsTruncated: Bool = false, disk: any Disk, progress: ProgressReport?
     ) throws(RecoveryError) {
         if let summary {
             self.cataloged = [0]
@@ -65,7 +65,9 @@ struct RestoreEvidence {
                 throw RecoveryError(.damaged, try snapshot.path, at: finding.offset, finding.what)
             }
         }
-        let others = try paths.map { path throws(RecoveryError) in try RecoverySource.open(path, disk: disk) }
+        let others = try paths.map { path throws(RecoveryError) in
+            try RecoverySource.open(path, acceptsTruncated: acceptsTruncated, disk: disk)
+        }
         // A database without a log is matched with the members that the archive's entries name, so all of those are needed.
         let skipsSegments = others.allSatisfy { $0.log != nil }
         var segments = (backups?.segments ?? []).drop { skipsSegments && $0.last < firstEntry }
@@ -249,11 +251,14 @@ struct RestoreEvidence {
         }
     }
 
-    /// Refuses a member's data without its log, which `--wal-dir` puts elsewhere: the last writes would be missing.
+    /// A member's data whose log is not among the sources. `--wal-dir` puts it elsewhere.
+    var sourceWithoutLog: RecoverySource? {
+        self.sources.contains { $0.kind == .log } ? nil : self.sources.first(where: \.lacksLog)
+    }
+
+    /// Refuses a member's data without its log: the last writes would be missing.
     func checkLogs() throws(RecoveryError) {
-        guard let source = self.sources.first(where: \.lacksLog), !self.sources.contains(where: { $0.kind == .log }) else {
-            return
-        }
+        guard let source = self.sourceWithoutLog else { return }
         throw RecoveryError(
             .refused, source.path,
             "this member's WAL is not here, and only the WAL has the latest writes. Add the directory that etcd "

@@ -99,6 +99,8 @@ package struct RestoreReport: Sendable, Hashable {
     /// Further remarks.
     package var notes: [String] = []
     package var time: TimeEvidence?
+    /// Nil unless data is lost, or may be, because a database was damaged.
+    package var salvage: SalvageReport?
     /// Nil unless a data directory was made for one of several members.
     var peerCheck: PeerCheck?
     /// The hash at the end of the snapshot file, in hexadecimal, if one was written. `dataDirectory` is then that file's path.
@@ -173,6 +175,7 @@ package struct RestoreReport: Sendable, Hashable {
         if let unconfirmed { node["unconfirmedEntries"] = Self.range(unconfirmed) }
         if let leftOut { node["leftOutEntries"] = Self.range(leftOut) }
         if let time { node["time"] = time.node }
+        if let salvage { node["salvage"] = salvage.node }
         if let writtenBy { node["writtenBy"] = .string(writtenBy.description) }
         return .mapping(node)
     }

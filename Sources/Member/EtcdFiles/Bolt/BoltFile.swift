@@ -46,6 +46,18 @@ package final class BoltFile {
         }
     }
 
+    /// For ``BoltRemains``: believes no meta page, and takes all whole pages of the image to be allocated.
+    init(_ file: any DiskFile, size: Int64, assumingPageSize pageSize: Int) {
+        self.file = file
+        self.path = file.path
+        self.cache = PageCache(limit: 0)
+        self.size = size
+        self.metaProblem = nil
+        self.meta = BoltMeta(
+            pageSize: pageSize, root: 0, sequence: 0, freelist: nil, highWaterMark: UInt64(max(2, size / Int64(pageSize))),
+            transactionID: 0)
+    }
+
     /// The bucket that holds all others.
     package var root: BoltBucket {
         BoltBucket(file: self, content: .page(self.meta.root, referredFrom: 0), sequence: self.meta.sequence)
@@ -87,14 +99,14 @@ package final class BoltFile {
         throw BoltError(file: file.path, offset: offset, what: "\(what), and no second meta page stands in for it")
     }
 
-    private static func meta(
+    static func meta(
         _ file: any DiskFile, id: UInt64, at offset: Int64, size: Int64
     ) throws(BoltError) -> BoltMeta.Reading {
         let count = min(Int64(BoltMeta.size), max(0, size - offset))
         return BoltMeta.read(try self.read(file, at: offset, count: Int(count)), id: id, at: offset)
     }
 
-    private static func read(_ file: any DiskFile, at offset: Int64, count: Int) throws(BoltError) -> [UInt8] {
+    static func read(_ file: any DiskFile, at offset: Int64, count: Int) throws(BoltError) -> [UInt8] {
         do {
             return try file.read(at: offset, count: count)
         } catch {
@@ -132,7 +144,7 @@ package final class BoltFile {
         return (first + (try self.exactly(count - first.count, at: offset + Int64(first.count))), offset)
     }
 
-    private func exactly(_ count: Int, at offset: Int64) throws(BoltError) -> [UInt8] {
+    func exactly(_ count: Int, at offset: Int64) throws(BoltError) -> [UInt8] {
         let bytes = try Self.read(self.file, at: offset, count: count)
         guard bytes.count == count else {
             throw self.error(at: offset + Int64(bytes.count), "the file ends here, though it was longer when it was opened")

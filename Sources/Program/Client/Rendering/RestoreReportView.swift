@@ -31,7 +31,7 @@ package enum RestoreReportView {
         lines += self.section("Data loss", report.losses + ["any writes after revision \(report.revision)"])
         lines += self.section("Notes", report.notes)
         lines += self.section("Other members", report.otherMembers)
-        guard report.snapshotSHA256 == nil else { return lines }
+        guard report.snapshotSHA256 == nil || report.salvage != nil else { return lines }
         return lines + ["", "The report is in \(report.dataDirectory).report.json"]
     }
 

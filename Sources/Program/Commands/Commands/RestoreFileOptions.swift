@@ -93,6 +93,9 @@ struct RestoreFileOptions: ParsableArguments {
     @Flag(name: .long, help: "Use a snapshot even if its hash is missing or wrong.")
     var skipHashCheck = false
 
+    @Flag(name: .long, help: "Restore what is readable of a damaged database. The report says which keys may be wrong.")
+    var allowDamagedDatabase = false
+
     @Flag(name: .long, help: "Treat sources from different clusters as if they came from one.")
     var allowForeignSources = false
 
@@ -164,6 +167,7 @@ struct RestoreFileOptions: ParsableArguments {
         request.overridesRecordedRelease = self.sourceVersion != nil
         request.sourceClusterName = self.sourceCluster
         request.skipsHashCheck = self.skipHashCheck
+        request.allowsDamagedDatabase = self.allowDamagedDatabase
         request.allowsForeignSources = self.allowForeignSources
         request.requiresDatabase = true
         return request

@@ -17,7 +17,7 @@ struct StoryConfiguration: Sendable, CustomStringConvertible {
     var runtime: Runtime
     var options: [Option]
 
-    /// Every pair of choices is in one of these. CI runs the first two.
+    /// Every pair of choices is in one of these.
     static let all: [Self] = [
         Self(runtime: .processes, options: [.bucket, .encrypted, .users, .aged]),
         Self(runtime: .pods, options: [.etcd, .encrypted, .users]),

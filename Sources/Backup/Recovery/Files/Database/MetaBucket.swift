@@ -20,13 +20,18 @@ struct MetaBucket {
         guard let bucket = try file.root.bucket("meta") else {
             throw BoltError(file: file.path, offset: 0, what: "there is no bucket \"meta\": this is not an etcd database")
         }
-        if let entry = try bucket.entry("consistent_index") { self.consistentIndex = try Self.number(entry, file.path) }
-        if let entry = try bucket.entry("term") { self.term = try Self.number(entry, file.path) }
-        if let entry = try bucket.entry("finishedCompactRev") {
-            self.finishedCompaction = try Revision(entry.value, at: entry.valueOffset, of: file.path).main
+        try self.init(of: file.path) { name throws(BoltError) in try bucket.entry(name) }
+    }
+
+    /// - Parameter rows: Returns the bucket's row of a name.
+    init(of file: String, rows: (String) throws(BoltError) -> BoltEntry?) throws(BoltError) {
+        if let entry = try rows("consistent_index") { self.consistentIndex = try Self.number(entry, file) }
+        if let entry = try rows("term") { self.term = try Self.number(entry, file) }
+        if let entry = try rows("finishedCompactRev") {
+            self.finishedCompaction = try Revision(entry.value, at: entry.valueOffset, of: file).main
         }
-        if let entry = try bucket.entry("scheduledCompactRev") {
-            self.scheduledCompaction = try Revision(entry.value, at: entry.valueOffset, of: file.path).main
+        if let entry = try rows("scheduledCompactRev") {
+            self.scheduledCompaction = try Revision(entry.value, at: entry.valueOffset, of: file).main
         }
     }
 

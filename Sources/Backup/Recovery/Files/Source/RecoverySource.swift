@@ -69,7 +69,10 @@ package struct RecoverySource: Sendable, Hashable {
     var lacksLog: Bool { self.kind == .dataDirectory && self.log == nil }
 
     /// Says what is at a path.
-    package static func open(_ path: String, disk: any Disk) throws(RecoveryError) -> RecoverySource {
+    /// - Parameter acceptsTruncated: Whether a file of a size that no database has is taken for one.
+    package static func open(
+        _ path: String, acceptsTruncated: Bool = false, disk: any Disk
+    ) throws(RecoveryError) -> RecoverySource {
         let trimmed = Self.withoutTrailingSlash(path)
         guard let info = try RecoveryError.onDisk({ () throws(DiskError) in try disk.stat(trimmed) }) else {
             let remedy =
@@ -78,10 +81,12 @@ package struct RecoverySource: Sendable, Hashable {
                 : "expected a snapshot file, a database file, a data directory, or a directory of *.wal files"
             throw RecoveryError(.notFound, path, "this path does not exist; \(remedy)")
         }
-        return info.isDirectory ? try self.directory(trimmed, disk) : try self.file(trimmed, info, disk)
+        return info.isDirectory ? try self.directory(trimmed, disk) : try self.file(trimmed, info, acceptsTruncated, disk)
     }
 
-    private static func file(_ path: String, _ info: FileInfo, _ disk: any Disk) throws(RecoveryError) -> RecoverySource {
+    private static func file(
+        _ path: String, _ info: FileInfo, _ acceptsTruncated: Bool, _ disk: any Disk
+    ) throws(RecoveryError) -> RecoverySource {
         let head = try RecoveryError.onDisk { () throws(DiskError) in try disk.bytes(of: path, limit: 65_536 + 20) }
         try self.refuseWrapped(path, head)
         // A file is what is in it: people call their snapshots what they like. A name counts where the content says nothing.
@@ -103,10 +108,11 @@ package struct RecoverySource: Sendable, Hashable {
             let database = DatabaseFile(path: path, imageSize: image, hasHash: true, modified: info.modified)
             return RecoverySource(path: path, kind: .snapshot, database: database)
         }
-        guard info.size > 0, info.size % 512 == 0 else {
+        guard info.size > 0, info.size % 512 == 0 || acceptsTruncated else {
             throw RecoveryError(
                 .damaged, path, at: info.size,
-                "the file is truncated; a database is a multiple of 512 bytes, and a snapshot adds a hash of 32 bytes")
+                "the file is truncated; a database is a multiple of 512 bytes, and a snapshot adds a hash of 32 bytes"
+                    + (self.isDatabase(head) ? ". \(Salvage.remedy)" : ""))
         }
         return RecoverySource(path: path, kind: .database, database: Self.bare(path, info))
     }

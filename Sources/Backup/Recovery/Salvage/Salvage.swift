@@ -1,0 +1,167 @@
+internal import Backups
+internal import EtcdFiles
+internal import Platform
+
+/// Continues a restore that has found one of the given databases damaged. The damaged file is only read.
+///
+/// It tries what loses nothing first: the other databases with the WAL, and then a ``DatabaseRepair`` of each state in the
+/// file. A ``LossySalvage`` follows only if the input allows it.
+struct Salvage {
+    static let remedy = "quorate restore-files --allow-damaged-database restores what is readable, and reports what is not"
+
+    private let part: HistoryPart
+    private let target: RestoreTarget
+    /// Why the restore has failed.
+    private let error: RecoveryError
+    /// The first damage that was found.
+    private let cause: RecoveryError
+    private let file: DatabaseFile
+    /// The index of the file's source.
+    private let source: Int
+
+    /// Nil unless the error may be caused by a database that the user gave. The catalog deals with damage to its own files.
+    init?(after error: RecoveryError, to target: RestoreTarget, in part: HistoryPart) {
+        let path = error.code == .unreachable ? part.evidence.unreadable.first?.file : error.code == .damaged ? error.file : nil
+        let sources = part.evidence.sources
+        guard let source = sources.firstIndex(where: { $0.database?.path == path }), let file = sources[source].database,
+            !part.evidence.cataloged.contains(source), part.backups?.files.isEmpty != true
+        else { return nil }
+        self.part = part
+        self.target = target
+        self.cause = part.evidence.unreadable.first { $0.file == path }.map { RecoveryError($0) } ?? error
+        self.error = error
+        self.file = file
+        self.source = source
+    }
+
+    private var allowsLoss: Bool { self.part.input.allowsDamagedDatabase }
+
+    private var refusal: RecoveryError {
+        var error = self.error
+        error.what += ". \(Self.remedy)"
+        return error
+    }
+
+    func build() throws(RecoveryError) -> BuiltState {
+        // Nothing but the hash of a snapshot vouches for its values.
+        let isUnverified = self.file.hasHash && !self.part.input.skipsHashCheck
+        let isAlone = self.part.log == nil && self.part.evidence.databases.allSatisfy { $0.file == self.file }
+        guard self.allowsLoss || !isAlone, !self.part.evidence.hasRevisionRecords else { throw self.refusal }
+        let damaged = try DamagedDatabase(
+            self.file, wrongOffset: self.cause.offset, disk: self.part.disk, progress: self.part.progress)
+        if let built = try self.buildFromOthers(damaged) { return built }
+        let scratch = try DataDirectoryWriter("\(self.part.writer.path).salvage", disk: self.part.disk)
+        defer { try? scratch.abandon() }
+        var donors: [RowDonor] = []
+        for database in self.part.evidence.databases where database.file != self.file {
+            if let donor = try RowDonor(database, disk: self.part.disk) { donors.append(donor) }
+        }
+        var trees: [TreeSurvey] = []
+        for state in damaged.states {
+            trees.append(try TreeSurvey(state, of: damaged, donors: donors))
+            guard !isUnverified, self.continues(state, of: damaged) else { continue }
+            let repair = DatabaseRepair(damaged: damaged, state: state, part: self.part, tree: trees[trees.count - 1])
+            if let built = try self.build(repair, scratch) { return built }
+        }
+        guard self.allowsLoss else { throw self.refusal }
+        if trees.isEmpty { trees = [try TreeSurvey(nil, of: damaged, donors: donors)] }
+        return try self.buildWithLoss(damaged, trees, scratch)
+    }
+
+    /// Whether a state, with the WAL, has all entries that the database is known to have applied.
+    private func continues(_ state: DamagedDatabase.State, of damaged: DamagedDatabase) -> Bool {
+        let index = state.meta.consistentIndex
+        if damaged.hasNewestState, index == damaged.lastEntry { return true }
+        return self.part.entries.map { $0.lowerBound <= index + 1 && $0.upperBound >= damaged.lastEntry } ?? false
+    }
+
+    /// Whether a result has all revisions that any page of the database has.
+    private func isComplete(_ built: BuiltState, _ damaged: DamagedDatabase) -> Bool {
+        self.target != .latest || built.report.revision >= damaged.lastStrayRevision
+    }
+
+    private func buildFromOthers(_ damaged: DamagedDatabase) throws(RecoveryError) -> BuiltState? {
+        var part = self.part
+        part.evidence.databases.removeAll { $0.file == self.file }
+        part.evidence.unreadable.removeAll { $0.file == self.file.path }
+        // It keeps the WAL from being replayed onto an empty store, and is noted in the report.
+        part.evidence.unreadable.append(Finding(self.cause))
+        part.input.allowsDamagedDatabase = false
+        guard !part.evidence.databases.isEmpty, part.lastEntry >= damaged.lastEntry, damaged.hasNewestState || part.log != nil
+        else { return nil }
+        do throws(RecoveryError) {
+            var built = try StateBuilder.buildUnsalvaged(self.target, from: part)
+            built.report.choices.append("\(self.file.path) is damaged, and is not used: the other sources reach as far")
+            return self.isComplete(built, damaged) ? built : nil
+        } catch  where error.code != .disk && !error.needsVerification {
+            return nil
+        }
+    }
+
+    private func build(_ repair: DatabaseRepair, _ scratch: DataDirectoryWriter) throws(RecoveryError) -> BuiltState? {
+        do throws(RecoveryError) {
+            guard let method = try repair.run(into: scratch) else { return nil }
+            var built = try self.build(on: scratch, in: self.part)
+            built.report.choices.insert("\(self.file.path) is damaged, and was repaired without loss: \(method)", at: 0)
+            return self.isComplete(built, repair.damaged) ? built : nil
+        } catch  where error.code == .damaged && !error.needsVerification {
+            return nil
+        }
+    }
+
+    private func buildWithLoss(
+        _ damaged: DamagedDatabase, _ trees: [TreeSurvey], _ scratch: DataDirectoryWriter
+    ) throws(RecoveryError) -> BuiltState {
+        guard self.target == .latest else {
+            throw RecoveryError(
+                .refused, self.file.path,
+                "this database has lost rows, so only its latest state can be salvaged; repeat the command without a target")
+        }
+        let choice = trees.firstIndex(where: \.endsIntact) ?? 0
+        let (state, tree) = (damaged.states.isEmpty ? nil : damaged.states[choice], trees[choice])
+        let isPlaced = state.map { $0.wasCommitted && tree.endsIntact && self.continues($0, of: damaged) } ?? false
+        // Damage that left no hole, such as a wrong hash, may be in any row.
+        let isLocated = !isPlaced || !tree.open.isEmpty || state?.damaged.isEmpty == false
+        var salvage = LossySalvage(damaged, state: state, tree: tree, part: self.part, isPlaced: isPlaced)
+        guard var report = try salvage.run(into: scratch, doubt: isLocated ? nil : 1...Int64.max) else {
+            var error = self.error
+            error.what += ". No key can be read in this file"
+            throw error
+        }
+        var part = self.part
+        part.evidence.databases = []
+        // Its rows are no longer all that the WAL's entries wrote.
+        part.input.skipsHashCheck = true
+        var built = try self.build(on: scratch, in: part)
+        if !self.isComplete(built, damaged), report.endsAfter == nil { report.endsAfter = report.compactRevision }
+        built.report.choices.insert("\(self.file.path) is damaged, and what is readable of it was salvaged", at: 0)
+        for sentence in report.sentences { built.report.omit(sentence) }
+        built.report.salvage = report
+        // Clients may have seen the revisions that are lost.
+        built.bumpEvidence.hasMajority = false
+        built.bumpEvidence.highestSeen = self.part.evidence.databases.map(\.revision).reduce(
+            built.bumpEvidence.highestSeen, max)
+        return built
+    }
+
+    /// Restores with the salvaged database in the place of the damaged one.
+    private func build(on scratch: DataDirectoryWriter, in part: HistoryPart) throws(RecoveryError) -> BuiltState {
+        var (part, salvaged) = (part, try scratch.databaseFile())
+        salvaged.modified = self.file.modified
+        let alias = SourceAlias(path: self.file.path, database: salvaged.path)
+        do throws(RecoveryError) {
+            part.evidence.databases.removeAll { $0.file == self.file }
+            part.evidence.unreadable.removeAll { $0.file == self.file.path }
+            if let summary = try DatabaseSummary(salvaged, source: self.source, disk: part.disk) {
+                part.evidence.databases.append(summary)
+            }
+            try part.evidence.checkCluster(part.input, hasCatalogedSnapshot: part.backups?.path.snapshot != nil)
+            var built = try StateBuilder.buildUnsalvaged(self.target, from: part)
+            built.report = alias.named(built.report)
+            built.report.notes.append(self.cause.description)
+            return built
+        } catch {
+            throw alias.named(error)
+        }
+    }
+}
