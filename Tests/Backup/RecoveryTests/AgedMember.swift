@@ -1,3 +1,4 @@
+import Backups
 import EtcdFiles
 import EtcdWire
 import Platform

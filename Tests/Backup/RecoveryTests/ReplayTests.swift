@@ -222,7 +222,9 @@ struct ReplayTests {
         #expect(pages?.isSound == true)
         let header = try Self.pageWithRows(database)
         try Self.flip(database, header + 8)
-        try refused(member.dataDirectory, database, near: header)
+        try refused(database, database, near: header)
+        // The WAL has all that the page had.
+        #expect(try Self.restore([member.dataDirectory], to: out + "-repaired", .latest).revision == 201)
         try Self.flip(database, header + 8)
 
         // A write that was cut off: the record's last sector never came.

@@ -1,3 +1,4 @@
+import Backups
 import EtcdFiles
 import EtcdWire
 import Mutations
@@ -115,6 +116,35 @@ import Testing
         #expect(Self.uncovered(found, truth: self.member.truth, report) == [])
     }
 
+    @Test func twoDamagedMembersRepairEachOther() throws {
+        let (first, second) = (self.pages.leaves[5].page, self.pages.leaves[30].page)
+        let disk = try self.disk { _ in }
+        try disk.writeAndSync(try disk.contents(of: AgedMember.database), to: "/other.db")
+        try disk.edit(AgedMember.database) { Self.zero(first, in: &$0) }
+        try disk.edit("/other.db") { Self.zero(second, in: &$0) }
+        #expect(try Self.restore([AgedMember.path, "/other.db"], on: disk).salvage == nil)
+        #expect(try AgedMember.keys(at: "/new", on: disk) == self.member.truth)
+    }
+
+    @Test func anOlderBackupDoesNotSilentlyReplaceATruncatedDatabase() throws {
+        let end = self.pages.leaves.map(\.page).reduce(0, max) * AgedMember.pageSize
+        let disk = try self.disk { $0.removeLast($0.count - end + 100) }
+        let sources = [AgedMember.database, AgedMember.earlyBackup]
+        let error = #expect(throws: RecoveryError.self) { try Self.restore(sources, on: disk) }
+        #expect(error?.what.contains("--allow-damaged-database") == true)
+        let report = try Self.restore(sources, on: disk, allowsLoss: true)
+        #expect(report.revision > self.member.firstLoggedRevision)
+        #expect(Self.uncovered(try AgedMember.keys(at: "/new", on: disk), truth: self.member.committed, report.salvage) == [])
+    }
+
+    @Test func aWALWithTheWholeHistoryReplacesAnUnreadableDatabase() throws {
+        let made = try Fabricated(seed: 1, steps: 40, applied: .max)
+        try made.disk.edit(AgedMember.database) { $0 = .init(repeating: 0, count: $0.count) }
+        #expect(throws: RecoveryError.self) { try Self.restore(on: made.disk) }
+        let report = try Self.restore(on: made.disk, allowsLoss: true)
+        #expect(report.hashKV == made.hashes[UInt64(made.entries.count)]?.hash)
+    }
+
     /// The older state alone would lack the last transaction.
     @Test func anOlderStateWithoutTheWALNeedsTheFlag() throws {
         let disk = try self.disk { Self.zero(self.pages.newerMeta, in: &$0) }
@@ -203,7 +233,7 @@ import Testing
         let snapshot = try await member.saveSnapshot()
         member.kill()
         let file = try RealDisk().open(snapshot, .readWrite)
-        let bytes = try RealDisk().contents(of: snapshot)
+        let bytes = try file.read(at: 0, count: Int(try file.size()))
         let page = try #require(bytes.firstRange(of: Array("/k/250".utf8))).lowerBound / 4096
         try file.write(Array(repeating: 0, count: 4096), at: Int64(page) * 4096)
         try file.close()

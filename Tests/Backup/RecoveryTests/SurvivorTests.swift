@@ -137,8 +137,13 @@ import Testing
             let finding = try Verify.run(made.path, disk: made.disk).findings.first { $0.isDamage }
             #expect(finding?.file == path && finding?.offset ?? 0 > 0, comment)
             let request = RestoreRequest(from: [made.path], to: "/new\(flipped)", bump: .by(0))
-            let error = #expect(throws: RecoveryError.self, comment) { try Restore.run(request, disk: made.disk) }
-            #expect(error?.file == path && error?.offset != nil, comment)
+            // The WAL has the row, unless the flip shows only at a later one.
+            do throws(RecoveryError) {
+                let report = try Restore.run(request, disk: made.disk)
+                #expect(report.hashKV == made.hashes[report.index]?.hash && report.index == made.entries.count, comment)
+            } catch {
+                #expect(error.file == path && error.offset != nil, comment)
+            }
             try made.disk.flip(mask, at: row.offset + place, of: path)
         }
         #expect(flipped > 10)

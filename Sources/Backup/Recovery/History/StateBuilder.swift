@@ -39,6 +39,12 @@ struct StateBuilder {
     /// If it fails, the partial copy is removed. A damaged database among the user's files is left to ``Salvage``.
     /// - Parameter target: Not a deletion, which ``HistoryReader`` turns into a revision.
     static func build(_ target: RestoreTarget, from part: HistoryPart) throws(RecoveryError) -> BuiltState {
+        // Without a WAL, an older database would take the place of one that cannot be opened, and nothing would fail.
+        if target == .latest, part.log == nil, let finding = part.evidence.unreadable.first,
+            let salvage = Salvage(after: RecoveryError(finding), to: target, in: part)
+        {
+            return try salvage.build()
+        }
         do throws(RecoveryError) { return try Self.buildUnsalvaged(target, from: part) } catch {
             guard let salvage = Salvage(after: error, to: target, in: part) else { throw error }
             return try salvage.build()
@@ -291,10 +297,12 @@ struct StateBuilder {
             try facts.findings.requireNoDamage()
             if !self.part.input.skipsHashCheck, let damage = try self.disagreement(facts, copy) {
                 let advice = try self.part.isWholeHistory() ? HistoryPart.wholeHistoryAdvice : ""
-                throw RecoveryError(
+                var error = RecoveryError(
                     damage,
                     "; give the directory of *.wal files with an older snapshot, or another member's data directory\(advice). "
                         + "--skip-hash-check uses this database anyway")
+                error.isAtWrongRow = true
+                throw error
             }
             return facts
         }

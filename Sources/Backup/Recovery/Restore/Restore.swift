@@ -33,12 +33,16 @@ package enum Restore {
         defer { try? built.writer.abandon() }
         try built.chooseBump(request)
         try built.becomeNewCluster(ClusterIdentity(SnapshotFileWriter.cluster), release: request.release)
-        built.report.snapshotSHA256 = try output.publish(built.writer.database, progress: progress)
-        if built.report.salvage != nil {
+        func writeLosses(of report: RestoreReport) throws(RecoveryError) {
+            guard report.salvage != nil else { return }
             try RecoveryError.onDisk { () throws(DiskError) in
-                try disk.writeAndSync(built.report.node.json(isPretty: true), to: "\(output.path).report.json")
+                try disk.writeAndSync(report.node.json(isPretty: true), to: "\(output.path).report.json")
             }
         }
+        // Salvaged data never appears without the list of keys that may be wrong.
+        try writeLosses(of: built.report)
+        built.report.snapshotSHA256 = try output.publish(built.writer.database, progress: progress)
+        try writeLosses(of: built.report)
         return built.report
     }
 

@@ -115,7 +115,7 @@ final class DamagedDatabase {
     deinit { try? self.file.close() }
 
     private static func newestFirst(_ states: [State]) -> [State] {
-        states.sorted { $0.meta.consistentIndex > $1.meta.consistentIndex }
+        states.sorted { ($0.meta.consistentIndex, $1.damaged.count) > ($1.meta.consistentIndex, $0.damaged.count) }
     }
 
     var newestState: State? { Self.newestFirst(self.states).first }
@@ -133,12 +133,15 @@ final class DamagedDatabase {
         if let scanned { return scanned }
         var (leaves, roots) = ([Leaf](), [UInt64]())
         try inDatabase { () throws(BoltError) in
-            try self.remains.forEachLeaf { page, first, last in
+            try self.remains.scan { page, first, last in
                 if first.isBucket {
                     roots.append(page)
                 } else if let first = IntactRow(first), let last = IntactRow(last) {
                     leaves.append(Leaf(page: page, first: first.position, last: last.position))
                 }
+            } branch: { page, first in
+                // The root bucket is a branch if its buckets do not fit into one page.
+                if first.elementsEqual(Bucket.alarm.rawValue.utf8) { roots.append(page) }
             } progress: {
                 self.progress?(RecoveryProgress(.walking, self.path, done: $0, total: self.size))
             }
@@ -156,8 +159,9 @@ final class DamagedDatabase {
         }
         let known = Set(Bucket.allCases.map(\.rawValue))
         let missing = known.subtracting(entries.keys)
-        // While one of etcd's buckets is missing, an unknown one is that bucket under a damaged name.
-        var damaged = isRootWhole && known.isSuperset(of: entries.keys) ? [] : missing
+        // While one of etcd's buckets is missing, an unknown one is that bucket under a damaged name. A page that
+        // no meta page names may be only a part of the root bucket.
+        var damaged = wasCommitted && isRootWhole && known.isSuperset(of: entries.keys) ? [] : missing
         var (buckets, metaRows) = (SmallBuckets(), [String: BoltEntry]())
         for (name, bucket) in entries where name != "key" && !name.isEmpty && (missing.isEmpty || known.contains(name)) {
             var (rows, checked, findings) = ([[UInt8]: [UInt8]](), ClusterRows(file: self.path), FindingLog())

@@ -8,10 +8,12 @@ struct DatabaseRepair {
     let state: DamagedDatabase.State
     let part: HistoryPart
     let tree: TreeSurvey
+    /// Whether the WAL has made other rows than the intact ones.
+    var differsFromLog = false
 
     /// Writes the state into a new database.
     /// - Returns: How it was repaired, as a clause; nil if it cannot be proven that nothing is lost.
-    func run(into scratch: DataDirectoryWriter) throws(RecoveryError) -> String? {
+    mutating func run(into scratch: DataDirectoryWriter) throws(RecoveryError) -> String? {
         guard self.state.damaged.isEmpty else { return nil }
         let donors = Set(self.tree.closed.map(\.donor.summary.file.path)).sorted().joined(separator: ", ")
         if self.tree.open.isEmpty, self.state.wasCommitted {
@@ -68,7 +70,7 @@ struct DatabaseRepair {
     }
 
     /// Whether the replay has made every intact row after a revision again, byte for byte, and there is such a row.
-    private func matchesIntactRows(_ made: DatabaseFile, after revision: Int64) throws(RecoveryError) -> Bool {
+    private mutating func matchesIntactRows(_ made: DatabaseFile, after revision: Int64) throws(RecoveryError) -> Bool {
         let file = try RecoveryError.onDisk { () throws(DiskError) in try self.part.disk.open(made.path, .read) }
         defer { try? file.close() }
         var cursor = try inDatabase { () throws(BoltError) in try BoltFile(file).root.bucket("key")?.cursor() }
@@ -87,6 +89,7 @@ struct DatabaseRepair {
             }
         } hole: { _ in
         }
+        self.differsFromLog = differs
         guard matches > 0, !differs else { return false }
         // A further row would be one that the member did not write.
         guard self.tree.endsIntact, self.state.wasCommitted else { return true }

@@ -26,15 +26,17 @@ struct LossySalvage {
         self.isPlaced = isPlaced
     }
 
-    /// - Parameter doubt: Revisions whose rows may be wrong for a reason that the rows do not show.
+    /// - Parameter isLocated: Whether the holes are all the damage that is known. Otherwise any row may be wrong.
     /// - Returns: Nil if there is no row.
-    mutating func run(into scratch: DataDirectoryWriter, doubt: ClosedRange<Int64>?) throws(RecoveryError) -> SalvageReport? {
+    mutating func run(into scratch: DataDirectoryWriter, isLocated: Bool) throws(RecoveryError) -> SalvageReport? {
         var rows = try self.survey(upTo: .max)
         guard rows.last > 0 else { return nil }
         var index = self.state?.meta.consistentIndex ?? 0
         if !self.isPlaced {
             if let anchor = try rows.tail.anchors(in: self.part, upTo: .max).last, anchor.revision >= rows.compacted {
                 (index, rows) = (anchor.index, try self.survey(upTo: anchor.revision))
+                // No later row confirms the match, which may be with a repetition of the same writes.
+                rows.damaged.append(anchor.revision...anchor.revision)
             } else {
                 // Entries that may have been applied already are not replayed.
                 index = max(self.damaged.lastEntry, self.part.entries?.upperBound ?? 0)
@@ -43,12 +45,12 @@ struct LossySalvage {
             }
         }
         let revision = max(rows.last, rows.compacted)
-        if let doubt, doubt.lowerBound <= revision { rows.damaged.append(doubt.clamped(to: 1...revision)) }
+        if !isLocated { rows.damaged.append(1...revision) }
         self.report.compactRevision = revision
         self.report.damagedRevisions = rows.damaged.merged
         self.report.lostRevisions = rows.lost.merged
         // A finished compaction leaves one row of each key, so losing that row leaves no older one behind.
-        let finished = doubt == nil ? self.state?.meta.finishedCompaction ?? 0 : 0
+        let finished = isLocated ? self.state?.meta.finishedCompaction ?? 0 : 0
         self.report.staleThrough = rows.damaged.map(\.upperBound).filter { $0 > finished }.max() ?? 0
 
         var buckets = SalvagedBuckets(self.isPlaced ? self.state : self.damaged.newestState, at: index)
@@ -152,6 +154,7 @@ struct LossySalvage {
                 if !isCertain, row.revision < finished { report.add(key, .fromOldCopy) }
                 return
             }
+            guard buckets.keeps(keyWithLease: row.fields.lease) else { return report.add(key, .leaseEnded) }
             if !isCertain {
                 report.add(key, .fromOldCopy)
             } else if row.revision <= report.staleThrough {
@@ -159,7 +162,7 @@ struct LossySalvage {
             } else if Self.hasSectorOfZeros(row.entry) {
                 report.add(key, .hasZeros)
             }
-            if buckets.keeps(keyWithLease: row.fields.lease) { try writer.append(row) }
+            try writer.append(row)
         }
         self.report = report
     }

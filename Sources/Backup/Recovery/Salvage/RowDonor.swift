@@ -7,6 +7,7 @@ final class RowDonor {
     let summary: DatabaseSummary
     private let file: any DiskFile
     private let keys: BoltBucket?
+    private let finishedCompaction: Int64
     /// The last row of each key up to a compacted revision.
     private var survivors: (compacted: Int64, table: KeyTable?)?
 
@@ -18,7 +19,9 @@ final class RowDonor {
             guard hash.damage == nil else { return nil }
         }
         let file = try RecoveryError.onDisk { () throws(DiskError) in try disk.open(path, .read) }
-        self.keys = try inDatabase { () throws(BoltError) in try BoltFile(file, size: summary.file.imageSize).root.bucket("key")
+        (self.keys, self.finishedCompaction) = try inDatabase { () throws(BoltError) in
+            let database = try BoltFile(file, size: summary.file.imageSize)
+            return (try database.root.bucket("key"), try MetaBucket(database).finishedCompaction)
         }
         self.summary = summary
         self.file = file
@@ -50,8 +53,10 @@ final class RowDonor {
     func forEachRow(
         in hole: Hole, compacted: Int64, _ visit: (IntactRow) throws(RecoveryError) -> Void
     ) throws(RecoveryError) -> Bool {
-        let table = hole.after.main <= compacted ? try self.lastRows(upTo: compacted) : KeyTable()
-        guard let table else { return false }
+        guard hole.after.main <= compacted, self.finishedCompaction < compacted else {
+            return try self.forEachRow(in: hole, visit)
+        }
+        guard let table = try self.lastRows(upTo: compacted) else { return false }
         return try self.forEachRow(in: hole) { row throws(RecoveryError) in
             guard row.revision > compacted || table.latest(KeyTable.hash(row.fields.key)) == row.fields.latest else { return }
             try visit(row)

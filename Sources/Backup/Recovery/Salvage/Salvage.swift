@@ -48,7 +48,8 @@ struct Salvage {
         let isAlone = self.part.log == nil && self.part.evidence.databases.allSatisfy { $0.file == self.file }
         guard self.allowsLoss || !isAlone, !self.part.evidence.hasRevisionRecords else { throw self.refusal }
         let damaged = try DamagedDatabase(
-            self.file, wrongOffset: self.cause.offset, disk: self.part.disk, progress: self.part.progress)
+            self.file, wrongOffset: self.cause.isAtWrongRow ? self.cause.offset : nil, disk: self.part.disk,
+            progress: self.part.progress)
         if let built = try self.buildFromOthers(damaged) { return built }
         let scratch = try DataDirectoryWriter("\(self.part.writer.path).salvage", disk: self.part.disk)
         defer { try? scratch.abandon() }
@@ -56,16 +57,18 @@ struct Salvage {
         for database in self.part.evidence.databases where database.file != self.file {
             if let donor = try RowDonor(database, disk: self.part.disk) { donors.append(donor) }
         }
-        var trees: [TreeSurvey] = []
+        var (trees, differsFromLog) = ([TreeSurvey](), self.cause.isAtWrongRow)
         for state in damaged.states {
             trees.append(try TreeSurvey(state, of: damaged, donors: donors))
             guard !isUnverified, self.continues(state, of: damaged) else { continue }
-            let repair = DatabaseRepair(damaged: damaged, state: state, part: self.part, tree: trees[trees.count - 1])
-            if let built = try self.build(repair, scratch) { return built }
+            var repair = DatabaseRepair(damaged: damaged, state: state, part: self.part, tree: trees[trees.count - 1])
+            if let built = try self.build(&repair, scratch) { return built }
+            differsFromLog = differsFromLog || state.wasCommitted && repair.differsFromLog
         }
         guard self.allowsLoss else { throw self.refusal }
+        if damaged.states.isEmpty, let built = try self.buildFromLog(damaged) { return built }
         if trees.isEmpty { trees = [try TreeSurvey(nil, of: damaged, donors: donors)] }
-        return try self.buildWithLoss(damaged, trees, scratch)
+        return try self.buildWithLoss(damaged, trees, scratch, hasWrongValues: differsFromLog)
     }
 
     /// Whether a state, with the WAL, has all entries that the database is known to have applied.
@@ -77,7 +80,8 @@ struct Salvage {
 
     /// Whether a result has all revisions that any page of the database has.
     private func isComplete(_ built: BuiltState, _ damaged: DamagedDatabase) -> Bool {
-        self.target != .latest || built.report.revision >= damaged.lastStrayRevision
+        let last = self.part.evidence.databases.first { $0.file == self.file }?.revision ?? 0
+        return self.target != .latest || built.report.revision >= max(last, damaged.lastStrayRevision)
     }
 
     private func buildFromOthers(_ damaged: DamagedDatabase) throws(RecoveryError) -> BuiltState? {
@@ -86,8 +90,7 @@ struct Salvage {
         part.evidence.unreadable.removeAll { $0.file == self.file.path }
         // It keeps the WAL from being replayed onto an empty store, and is noted in the report.
         part.evidence.unreadable.append(Finding(self.cause))
-        part.input.allowsDamagedDatabase = false
-        guard !part.evidence.databases.isEmpty, part.lastEntry >= damaged.lastEntry, damaged.hasNewestState || part.log != nil
+        guard !part.evidence.databases.isEmpty, part.lastEntry >= damaged.lastEntry
         else { return nil }
         do throws(RecoveryError) {
             var built = try StateBuilder.buildUnsalvaged(self.target, from: part)
@@ -98,7 +101,18 @@ struct Salvage {
         }
     }
 
-    private func build(_ repair: DatabaseRepair, _ scratch: DataDirectoryWriter) throws(RecoveryError) -> BuiltState? {
+    /// Replays a WAL that may be the whole history onto an empty store, which the report then says.
+    private func buildFromLog(_ damaged: DamagedDatabase) throws(RecoveryError) -> BuiltState? {
+        guard self.part.entries?.lowerBound == 1, self.part.recordedEarlierData == nil else { return nil }
+        var part = self.part
+        (part.evidence.databases, part.evidence.unreadable) = ([], [])
+        part.input.options.allowsDamagedLog = true
+        var built = try StateBuilder.buildUnsalvaged(self.target, from: part)
+        built.report.notes.append(self.cause.description)
+        return self.isComplete(built, damaged) ? built : nil
+    }
+
+    private func build(_ repair: inout DatabaseRepair, _ scratch: DataDirectoryWriter) throws(RecoveryError) -> BuiltState? {
         do throws(RecoveryError) {
             guard let method = try repair.run(into: scratch) else { return nil }
             var built = try self.build(on: scratch, in: self.part)
@@ -110,7 +124,7 @@ struct Salvage {
     }
 
     private func buildWithLoss(
-        _ damaged: DamagedDatabase, _ trees: [TreeSurvey], _ scratch: DataDirectoryWriter
+        _ damaged: DamagedDatabase, _ trees: [TreeSurvey], _ scratch: DataDirectoryWriter, hasWrongValues: Bool
     ) throws(RecoveryError) -> BuiltState {
         guard self.target == .latest else {
             throw RecoveryError(
@@ -121,9 +135,9 @@ struct Salvage {
         let (state, tree) = (damaged.states.isEmpty ? nil : damaged.states[choice], trees[choice])
         let isPlaced = state.map { $0.wasCommitted && tree.endsIntact && self.continues($0, of: damaged) } ?? false
         // Damage that left no hole, such as a wrong hash, may be in any row.
-        let isLocated = !isPlaced || !tree.open.isEmpty || state?.damaged.isEmpty == false
+        let isLocated = !hasWrongValues && (!isPlaced || !tree.open.isEmpty || state?.damaged.isEmpty == false)
         var salvage = LossySalvage(damaged, state: state, tree: tree, part: self.part, isPlaced: isPlaced)
-        guard var report = try salvage.run(into: scratch, doubt: isLocated ? nil : 1...Int64.max) else {
+        guard var report = try salvage.run(into: scratch, isLocated: isLocated) else {
             var error = self.error
             error.what += ". No key can be read in this file"
             throw error
@@ -139,8 +153,6 @@ struct Salvage {
         built.report.salvage = report
         // Clients may have seen the revisions that are lost.
         built.bumpEvidence.hasMajority = false
-        built.bumpEvidence.highestSeen = self.part.evidence.databases.map(\.revision).reduce(
-            built.bumpEvidence.highestSeen, max)
         return built
     }
 
@@ -153,7 +165,8 @@ struct Salvage {
             part.evidence.databases.removeAll { $0.file == self.file }
             part.evidence.unreadable.removeAll { $0.file == self.file.path }
             if let summary = try DatabaseSummary(salvaged, source: self.source, disk: part.disk) {
-                part.evidence.databases.append(summary)
+                // Of equal databases, the first is chosen.
+                part.evidence.databases.insert(summary, at: 0)
             }
             try part.evidence.checkCluster(part.input, hasCatalogedSnapshot: part.backups?.path.snapshot != nil)
             var built = try StateBuilder.buildUnsalvaged(self.target, from: part)

@@ -13,6 +13,8 @@ package struct SalvageReport: Sendable, Hashable {
         case fromOldCopy
         /// Its value has a sector of zeros. Values have no checksums.
         case hasZeros
+        /// It is left out, because its lease no longer exists. It was deleted, or written again in a damaged revision.
+        case leaseEnded
         /// A replayed request names it, whose outcome may depend on what is lost.
         case replayedOnDamage
     }
@@ -76,6 +78,7 @@ package struct SalvageReport: Sendable, Hashable {
             "keys that may be stale or wrongly alive, because they were last written by revision \(self.staleThrough)"
         case .fromOldCopy: "keys that may be stale or wrongly alive, because they are from free pages or an older database"
         case .hasZeros: "keys whose values may be damaged, because they have a sector of zeros"
+        case .leaseEnded: "keys that are left out, because their leases had ended"
         case .replayedOnDamage: "keys that may be wrong or missing, because requests for them were replayed on damaged data"
         }
     }

@@ -12,7 +12,6 @@ struct SalvagedBuckets {
     private let state: DamagedDatabase.State?
     private let index: UInt64
     private var missingLeases: Set<Int64> = []
-    private var expiredKeys = 0
 
     /// - Parameter index: The last entry that the keys include.
     init(_ state: DamagedDatabase.State?, at index: UInt64) {
@@ -27,7 +26,7 @@ struct SalvagedBuckets {
     /// False if the lease is known to have ended, so that the key was deleted or written again in a lost revision.
     mutating func keeps(keyWithLease id: Int64) -> Bool {
         guard id != 0, self.buckets["lease"]?[Self.key(ofLease: id)] == nil else { return true }
-        if self.isCurrent { self.expiredKeys += 1 } else { self.missingLeases.insert(id) }
+        if !self.isCurrent { self.missingLeases.insert(id) }
         return !self.isCurrent
     }
 
@@ -57,10 +56,9 @@ struct SalvagedBuckets {
             self.buckets["lease", default: [:]][Self.key(ofLease: id)] = LeaseRecord(id: id, ttl: ttl).encoded()
         }
         let endless = self.missingLeases.count { grants[$0] == nil }
-        var text = self.expiredKeys > 0 ? "; keys that are left out because their leases had ended: \(self.expiredKeys)" : ""
-        if !self.missingLeases.isEmpty { text += "; created again for the keys that have them: \(self.missingLeases.count)" }
-        if endless > 0 { text += ", of which \(endless) never expire, because their TTL is not known" }
-        return text
+        guard !self.missingLeases.isEmpty else { return "" }
+        return "; created again for the keys that have them: \(self.missingLeases.count)"
+            + (endless > 0 ? ", of which \(endless) never expire, because their TTL is not known" : "")
     }
 
     /// etcd expects the roles of its users to exist.

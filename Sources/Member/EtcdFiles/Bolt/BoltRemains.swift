@@ -103,13 +103,17 @@ package struct BoltRemains {
     }
 
     /// Visits every intact leaf in the file with its first and last entry, whether the leaf is in use or free.
-    /// - Parameter progress: Called with the bytes that have been read.
-    package func forEachLeaf(
-        _ visit: (_ id: UInt64, _ first: BoltEntry, _ last: BoltEntry) -> Void, progress: (Int64) -> Void
+    /// - Parameters:
+    ///   - branch: Called with every intact branch, and its first key.
+    ///   - progress: Called with the bytes that have been read.
+    package func scan(
+        leaf: (_ id: UInt64, _ first: BoltEntry, _ last: BoltEntry) -> Void,
+        branch: (_ id: UInt64, _ first: ArraySlice<UInt8>) -> Void, progress: (Int64) -> Void
     ) throws(BoltError) {
         let (pageSize, pages) = (self.file.meta.pageSize, self.file.meta.highWaterMark)
         func offer(_ page: Page?, _ id: UInt64) {
-            if let page, page.isLeaf, page.count > 0 { visit(id, page.entry(0), page.entry(page.count - 1)) }
+            guard let page, page.count > 0 else { return }
+            if page.isLeaf { leaf(id, page.entry(0), page.entry(page.count - 1)) } else { branch(id, page.key(0)) }
         }
         // A free leaf's overflow may have been used again, which leaves its header valid and a value wrong. The first page
         // that was written there has a header of its own, so a leaf counts only if no header lies within it.

@@ -27,6 +27,9 @@ struct RestoreFiles: AsyncParsableCommand {
             --spec without --from reads the backups of the spec's cluster. For the latest point, it uses a copy that has later \
             writes than the first store, and says so.
 
+            A damaged database is repaired if the WAL or another source has what is missing. Otherwise \
+            --allow-damaged-database takes what is readable, and the report lists the keys that may be wrong.
+
             --from also takes the SQLite database of K3s, state.db, as the only source. Stop K3s first.
 
             To restore a cluster that a controller manages, use `quorate restore`; for kubeadm, `quorate restore-host`.
@@ -43,6 +46,8 @@ struct RestoreFiles: AsyncParsableCommand {
                 --to-time 2026-11-22T14:03:22Z
               quorate restore-files --from ./backups --snapshot-file restored.db \\
                 --timeline 6b02f5a1c41d9e07
+              quorate restore-files --from /var/lib/etcd --snapshot-file salvaged.db \\
+                --allow-damaged-database
               quorate restore-files --spec control-plane.yaml \\
                   --snapshot-file restored.db --host-files ./host-files
               quorate restore-files --from /var/lib/rancher/k3s/server/db/state.db \\

@@ -4,6 +4,7 @@ internal import Testing
 /// A section of a page in `docs/emergency` that has `console` blocks, as the page's file and the section's heading.
 enum Runbook: String, CaseIterable {
     case lostQuorum = "lost-quorum.md: Restore the cluster"
+    case damagedData = "damaged-data.md: Salvage the data"
     case deletedKeys = "deleted-data.md: Keys"
     case deletedObjects = "deleted-data.md: Kubernetes objects"
     case pointInTime = "point-in-time.md: Restore to a point in time"

@@ -42,6 +42,31 @@ extension EndToEnd {
             }
         }
 
+        @Test("A damaged data directory")
+        func damagedData() async throws {
+            try await KubeadmSite.run { site in
+                let host = try await site.addHost("alone")
+                // A restored directory's WAL has none of its writes.
+                try await host.run(
+                    """
+                    etcd --data-dir /var/lib/first >/dev/null 2>&1 & pid=$!
+                    until etcdctl put /ready yes; do sleep 0.1; done
+                    for key in $(seq 100 129); do etcdctl put /k/$key $(printf %01000d $key); done
+                    kill $pid; wait $pid || true
+                    rm -rf /var/lib/etcd
+                    quorate restore-files --from /var/lib/first --data-dir /var/lib/etcd
+                    for offset in $(grep -abo /k/110 /var/lib/etcd/member/snap/db | cut -d : -f 1); do
+                        dd if=/dev/zero of=/var/lib/etcd/member/snap/db bs=4096 seek=$((offset / 4096)) count=1 conv=notrunc
+                    done
+                    """)
+                let refusal = try await host.attempt("quorate restore-files --from /var/lib/etcd --snapshot-file salvaged.db")
+                #expect(refusal.status != 0 && refusal.text.contains("--allow-damaged-database"))
+                try await Runbook.damagedData.follow(on: host)
+                let salvaged = try await host.attempt("quorate diff --from /var/lib/first --to salvaged.db").text
+                #expect(salvaged.contains("0 added, 0 changed") && salvaged.contains("/k/110") && !salvaged.contains("/k/129"))
+            }
+        }
+
         @Test("Deleted keys")
         func deletedKeys() async throws {
             try await KubeadmSite.run { site in

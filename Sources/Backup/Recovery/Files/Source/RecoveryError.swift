@@ -35,6 +35,8 @@ package struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {
     var needsVerification = false
     /// Whether it arose from following key lists, so that a replay may still succeed.
     var needsReplay = false
+    /// Whether the offset is that of a row which differs from the WAL. Other damage may only show at an intact row.
+    var isAtWrongRow = false
     /// Whether a dry run cannot tell the result, so that it must be built on a copy of the replica.
     var needsCopy = false
 
