@@ -116,6 +116,21 @@ import Testing
         #expect(Self.uncovered(found, truth: self.member.truth, report) == [])
     }
 
+    @Test func aLostSectorInAValueIsNoRepairWithoutLoss() throws {
+        let rows = self.member.truth.values.filter { $0.modRevision < self.member.compactRevision && $0.value.count > 2000 }
+        let row = try #require(rows.min { $0.modRevision < $1.modRevision })
+        let bytes = try self.member.disk.contents(of: AgedMember.database)
+        let page = try self.leaf(at: row.modRevision) * AgedMember.pageSize
+        let sector = (try #require(bytes[page...].firstRange(of: row.value)).lowerBound / 512 + 1) * 512
+        let disk = try self.disk { bytes in
+            bytes[sector..<sector + 512] = .init(repeating: 0, count: 512)
+            Self.zero(self.pages.keyRoot, in: &bytes)
+        }
+        #expect(throws: RecoveryError.self) { try Self.restore(on: disk) }
+        let report = try #require(try Self.restore(on: disk, allowsLoss: true).salvage)
+        #expect(Self.uncovered(try AgedMember.keys(at: "/new", on: disk), truth: self.member.truth, report) == [])
+    }
+
     @Test func twoDamagedMembersRepairEachOther() throws {
         let (first, second) = (self.pages.leaves[5].page, self.pages.leaves[30].page)
         let disk = try self.disk { _ in }

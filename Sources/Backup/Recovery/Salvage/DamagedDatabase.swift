@@ -35,6 +35,16 @@ struct IntactRow {
         self.entry = entry
         self.fields = fields
     }
+
+    /// Whether all bytes of the value in one sector of the disk are zero, as if that sector was lost.
+    /// - Parameter least: How many bytes it must have there. The last sector of a page may have only the end of a value.
+    func hasLostSector(showing least: Int) -> Bool {
+        let (sector, value) = (512, self.entry.value)
+        let first = value.startIndex + (sector - Int(self.entry.valueOffset % Int64(sector))) % sector
+        return stride(from: first, through: value.endIndex - least, by: sector).contains { start in
+            value[start..<min(start + sector, value.endIndex)].allSatisfy { $0 == 0 }
+        }
+    }
 }
 
 /// The place between two rows where others may be missing.

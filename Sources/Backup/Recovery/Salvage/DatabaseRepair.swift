@@ -16,7 +16,8 @@ struct DatabaseRepair {
     mutating func run(into scratch: DataDirectoryWriter) throws(RecoveryError) -> String? {
         guard self.state.damaged.isEmpty else { return nil }
         let donors = Set(self.tree.closed.map(\.donor.summary.file.path)).sorted().joined(separator: ", ")
-        if self.tree.open.isEmpty, self.state.wasCommitted {
+        // Zeros may be what a client wrote, but in a file that is damaged only the WAL can prove that.
+        if self.tree.open.isEmpty, self.state.wasCommitted, self.tree.firstWithZeros == .max {
             try self.write(upTo: .max, with: self.state.buckets, into: scratch)
             let entry = self.state.meta.consistentIndex
             return donors.isEmpty ? "its state after entry \(entry) is intact" : "the missing rows were taken from \(donors)"
@@ -36,6 +37,7 @@ struct DatabaseRepair {
         // The rows before a compacted revision are not the state at that time.
         let anchors = try self.tree.beforeFirstHole.anchors(in: self.part, upTo: meta.consistentIndex)
         if let anchor = anchors.first(where: { $0.revision >= meta.compactRevision }),
+            anchor.revision < self.tree.firstWithZeros,
             var buckets = try self.state.buckets(after: anchor.index, in: self.part)
         {
             buckets.setPosition(index: anchor.index, term: self.part.term(at: anchor.index))

@@ -159,21 +159,12 @@ struct LossySalvage {
                 report.add(key, .fromOldCopy)
             } else if row.revision <= report.staleThrough {
                 report.add(key, .mayBeStale)
-            } else if Self.hasSectorOfZeros(row.entry) {
+            } else if row.hasLostSector(showing: 1) {
                 report.add(key, .hasZeros)
             }
             try writer.append(row)
         }
         self.report = report
-    }
-
-    private static func hasSectorOfZeros(_ entry: BoltEntry) -> Bool {
-        let (sector, value) = (512, entry.value)
-        let first = value.startIndex + (sector - Int(entry.valueOffset % Int64(sector))) % sector
-        // A sector that is lost at the end of a page takes only the end of the last value with it.
-        return stride(from: first, to: value.endIndex, by: sector).contains { start in
-            value[start..<min(start + sector, value.endIndex)].allSatisfy { $0 == 0 }
-        }
     }
 
     // MARK: The WAL
