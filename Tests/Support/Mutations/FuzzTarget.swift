@@ -156,13 +156,16 @@ public enum FuzzTarget: String, CaseIterable, Sendable {
         }
     }
 
-    /// In every way there is: looked at, walked over, written on, compacted.
+    /// In every way there is: looked at, salvaged, walked over, written on, compacted.
     private static func use(_ bytes: [UInt8]) {
         let disk = SimulatedDisk(seed: 1)
         try? disk.makeDirectory("/fuzz")
         guard let file = try? disk.open(self.databasePath, .create), (try? file.write(bytes, at: 0)) != nil else { return }
         try? file.close()
         _ = try? Inspect.run(self.databasePath, disk: disk)
+        var salvage = RestoreRequest(from: [self.databasePath], to: "/fuzz/salvaged")
+        salvage.input.allowsDamagedDatabase = true
+        _ = try? Restore.run(salvage, disk: disk)
         guard let database = try? BoltDatabase.open(self.databasePath, disk: disk) else { return }
         if let snapshot = try? database.snapshot() {
             for name in (try? snapshot.bucketNames()) ?? [] {
