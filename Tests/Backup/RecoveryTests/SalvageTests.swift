@@ -131,6 +131,16 @@ import Testing
         #expect(Self.uncovered(try AgedMember.keys(at: "/new", on: disk), truth: self.member.truth, report) == [])
     }
 
+    /// Its older meta page and its free pages have the far higher indexes of the cluster that it was restored from.
+    @Test func aRestoredDatabaseIsNotTakenForItsPredecessor() throws {
+        let disk = try self.disk { _ in }
+        let first = try Restore.run(RestoreRequest(from: [AgedMember.path], to: "/restored", bump: .by(0)), disk: disk)
+        try disk.edit("/restored/member/snap/db") { Self.zero(self.pages.leaves[5].page, in: &$0) }
+        let report = try Self.restore(["/restored"], on: disk, allowsLoss: true)
+        #expect(report.index == 1 && report.revision == first.revision && report.salvage?.endsAfter == nil)
+        #expect(Self.uncovered(try AgedMember.keys(at: "/new", on: disk), truth: self.member.truth, report.salvage) == [])
+    }
+
     @Test func twoDamagedMembersRepairEachOther() throws {
         let (first, second) = (self.pages.leaves[5].page, self.pages.leaves[30].page)
         let disk = try self.disk { _ in }

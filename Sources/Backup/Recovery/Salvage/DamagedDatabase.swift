@@ -99,7 +99,11 @@ final class DamagedDatabase {
     private let wrongOffset: Int64?
     private var scanned: (leaves: StrayLeaves, roots: [UInt64])?
 
-    init(_ source: DatabaseFile, wrongOffset: Int64?, disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
+    /// - Parameter mayBeOwn: Whether a state that no meta page names can be of this cluster. A restored database still has
+    ///   pages of the cluster that it came from, whose entries were counted in another WAL.
+    init(
+        _ source: DatabaseFile, wrongOffset: Int64?, disk: any Disk, progress: ProgressReport?, mayBeOwn: (MetaBucket) -> Bool
+    ) throws(RecoveryError) {
         let file = try RecoveryError.onDisk { () throws(DiskError) in try disk.open(source.path, .read) }
         self.remains = try inDatabase { () throws(BoltError) in try BoltRemains(file, size: source.imageSize) }
         self.path = source.path
@@ -110,13 +114,15 @@ final class DamagedDatabase {
         let roots = self.remains.roots
         for root in roots {
             guard let state = try self.state(at: root, wasCommitted: true) else { continue }
+            // Only a restore makes the index go back.
+            if let newer = self.states.first, newer.meta.consistentIndex < state.meta.consistentIndex { continue }
             if root == roots[0], roots.count == 2 { self.hasNewestState = true }
             self.states.append(state)
         }
         guard !self.hasNewestState else { return }
         var others: [State] = []
         for root in try self.scan().roots where !roots.contains(root) {
-            guard let state = try self.state(at: root, wasCommitted: false) else { continue }
+            guard let state = try self.state(at: root, wasCommitted: false), mayBeOwn(state.meta) else { continue }
             others = Array(Self.newestFirst(others + [state]).prefix(Self.uncommittedStates))
         }
         self.states += others

@@ -53,7 +53,7 @@ struct LossySalvage {
         let finished = isLocated ? self.state?.meta.finishedCompaction ?? 0 : 0
         self.report.staleThrough = rows.damaged.map(\.upperBound).filter { $0 > finished }.max() ?? 0
 
-        var buckets = SalvagedBuckets(self.isPlaced ? self.state : self.damaged.newestState, at: index)
+        var buckets = SalvagedBuckets(self.isPlaced ? self.state : self.damaged.newestState, isPlaced: self.isPlaced)
         try scratch.begin()
         let writer = try SalvageWriter(scratch.database, disk: self.part.disk)
         try self.write(rows, upTo: revision, to: writer, &buckets)

@@ -49,7 +49,7 @@ struct Salvage {
         guard self.allowsLoss || !isAlone, !self.part.evidence.hasRevisionRecords else { throw self.refusal }
         let damaged = try DamagedDatabase(
             self.file, wrongOffset: self.cause.isAtWrongRow ? self.cause.offset : nil, disk: self.part.disk,
-            progress: self.part.progress)
+            progress: self.part.progress, mayBeOwn: self.agreesWithLog)
         if let built = try self.buildFromOthers(damaged) { return built }
         let scratch = try DataDirectoryWriter("\(self.part.writer.path).salvage", disk: self.part.disk)
         defer { try? scratch.abandon() }
@@ -69,6 +69,14 @@ struct Salvage {
         if damaged.states.isEmpty, let built = try self.buildFromLog(damaged) { return built }
         if trees.isEmpty { trees = [try TreeSurvey(nil, of: damaged, donors: donors)] }
         return try self.buildWithLoss(damaged, trees, scratch, hasWrongValues: differsFromLog)
+    }
+
+    /// A member applies no entry that its WAL lacks, or has with another term.
+    private func agreesWithLog(_ meta: MetaBucket) -> Bool {
+        guard let entries = self.part.entries else { return true }
+        if let term = self.part.term(at: meta.consistentIndex) { return meta.term == 0 || meta.term == term }
+        let hasOwnLog = self.part.evidence.logs.contains { $0.source == self.source && $0.facts.isSound }
+        return meta.consistentIndex < entries.lowerBound || !hasOwnLog
     }
 
     /// Whether a state, with the WAL, has all entries that the database is known to have applied.

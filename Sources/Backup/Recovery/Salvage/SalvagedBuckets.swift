@@ -10,15 +10,15 @@ struct SalvagedBuckets {
     let isCurrent: Bool
     private var buckets: DamagedDatabase.SmallBuckets
     private let state: DamagedDatabase.State?
-    private let index: UInt64
+    private let isPlaced: Bool
     private var missingLeases: Set<Int64> = []
 
-    /// - Parameter index: The last entry that the keys include.
-    init(_ state: DamagedDatabase.State?, at index: UInt64) {
+    /// - Parameter isPlaced: Whether the state is known to be that of the keys.
+    init(_ state: DamagedDatabase.State?, isPlaced: Bool) {
         self.state = state
-        self.index = index
+        self.isPlaced = isPlaced
         self.buckets = state?.buckets ?? [:]
-        self.isCurrent = state?.meta.consistentIndex == index && state?.damaged.isEmpty == true
+        self.isCurrent = isPlaced && state?.damaged.isEmpty == true
     }
 
     private static func key(ofLease id: Int64) -> [UInt8] { ClusterIdentity.bigEndian(UInt64(bitPattern: id)) }
@@ -46,8 +46,8 @@ struct SalvagedBuckets {
         guard let state else { return "none could be read" }
         let count = self.buckets[bucket]?.count ?? 0
         if state.damaged.contains(bucket) { return "\(count) could be read, and others may be lost" }
-        let entry = state.meta.consistentIndex
-        return "all \(count) are restored" + (entry == self.index ? "" : ", as they were at entry \(entry)")
+        guard self.isPlaced else { return "\(count) were found, in pages that may be out of date" }
+        return count == 0 ? "there were none" : "all \(count) are restored"
     }
 
     private mutating func settleLeases(_ grants: [Int64: Int64]) -> String {
