@@ -5,6 +5,8 @@ package import Platform
 package struct NewControlPlane: Sendable {
     static let pki = "/etc/kubernetes/pki"
     private static let root = "/etc/kubernetes"
+    /// What the directories with the unpacked files are named, before their time.
+    private static let unpackedPrefix = "restored-"
     /// kubeadm issues all other certificates again, for this host's name and address.
     private static let authorities = ["ca", "front-proxy-ca", "etcd/ca"].flatMap { ["\($0).crt", "\($0).key"] }
     private static let serviceAccountKeys = ["sa.key", "sa.pub"]
@@ -103,10 +105,9 @@ package struct NewControlPlane: Sendable {
         data source: String, configuration: KubeadmConfiguration?, time: String
     ) throws(CommandError) -> (commands: [[String]], directory: String) {
         try self.check()
-        let directory = "\(Self.root)/restored-\(time)"
+        let directory = "\(Self.root)/\(Self.unpackedPrefix)\(time)"
         do { try self.files.unpack(into: directory, on: self.system.disk) } catch { throw CommandError(.failed, error.message) }
-        let installed = self.installedFiles
-        for path in installed { try self.system.write(self.files.contents[path] ?? [], to: path) }
+        for path in self.installedFiles { try self.system.write(self.files.contents[path] ?? [], to: path) }
         let path = "\(directory)/kubeadm.yaml"
         if let text = configuration?.yaml(name: self.name, address: self.address, apiServer: self.apiServer) {
             try self.system.write(Array(text.utf8), to: path)
@@ -116,11 +117,22 @@ package struct NewControlPlane: Sendable {
             try self.system.move(member, to: "\(self.dataDirectory)/\(KubeadmHost.keptName(at: time))")
         }
         try self.system.move(source, to: member)
-        let copies = self.apiServerFiles.filter { !installed.contains($0) }.map {
-            ["install", "-D", "-m600", directory + $0, $0]
-        }
+        return (self.startCommands(from: directory), directory)
+    }
+
+    /// The commands that the last ``install(data:configuration:time:)`` left to run; nil if its files are gone.
+    func remainingCommands() -> [[String]]? {
+        let names = ((try? self.system.disk.list(Self.root)) ?? []).filter { $0.hasPrefix(Self.unpackedPrefix) }
+        return names.max().map { self.startCommands(from: "\(Self.root)/\($0)") }
+    }
+
+    private func startCommands(from directory: String) -> [[String]] {
+        let installed = self.installedFiles
+        // The files of the recovery point may have been other ones.
+        let copied = self.apiServerFiles.filter { !installed.contains($0) && (try? self.system.exists(directory + $0)) == true }
+        let copies: [[String]] = copied.map { ["install", "-D", "-m600", directory + $0, $0] }
         let check = "DirAvailable-" + self.dataDirectory.replacing("/", with: "-")
-        return (copies + [["kubeadm", "init", "--config", path, "--ignore-preflight-errors", check]], directory)
+        return copies + [["kubeadm", "init", "--config", "\(directory)/kubeadm.yaml", "--ignore-preflight-errors", check]]
     }
 
     /// The source address of the default route, which kubeadm advertises too. No packet is sent.

@@ -197,19 +197,22 @@ struct HostRestoreTests {
         #expect(message.contains("cp-2, cp-3 would keep their quorum"))
     }
 
-    @Test("A recovery from quorum loss is not repeated on the cluster that it has restored", arguments: [60, 7200])
-    func repeatedRecovery(secondsLater: Int) throws {
+    @Test(
+        "A recovery from quorum loss is not repeated on the cluster that it has restored", arguments: [60, 7200], [false, true])
+    func repeatedRecovery(secondsLater: Int, usesOwnData: Bool) throws {
         let model = try RestoreModel(1, self.files)
         model.responding = ["cp-1"]
+        model.withoutQuorum = [RestoreModel.original]
+        model.backedUp = usesOwnData ? 5 : nil
         try model.restore { $0.members = ["cp-1"] }
         let id = try #require(model.data)
+        #expect(model.lastBuild?.readsOwnData == usesOwnData)
         try self.completeRestore(to: id)
         model.now = model.now + .seconds(secondsLater)
         model.liveRevision = .max
-        let result = Result { try model.restore { $0.members = ["cp-1"] } }
+        try model.restore { $0.members = ["cp-1"] }
         #expect(try model.data == id && self.restores().map(\.clusterID) == [id])
-        if case .failure(let error) = result { #expect("\(error)".contains("has quorum")) }
-        #expect(model.output.contains("has been restored to cluster \(id) already") == (secondsLater == 60))
+        #expect(model.output.contains("has been restored to cluster \(id) already"))
 
         try model.restore { ($0.members, $0.beginsNewRestore) = (["cp-1"], true) }
         #expect(model.data != id)

@@ -26,11 +26,14 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
     let host: ModelHost
     let hostName: String
     let commands = HostRestoreCommands()
+    let journal: LineageStore
     var now: Timestamp
     var store: LineageStore
     var destination: LineageStore?
     var liveUID = RestoreModel.uid
     var responding = ["cp-1", "cp-2", "cp-3"]
+    /// The IDs of the clusters that have no quorum.
+    var withoutQuorum: Set<String> = []
     var liveRevision: Int64 = 0
     var voters = RestoreModel.members
     var unstartedPeerURLs: [String] = []
@@ -61,6 +64,8 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
         self.versions = [HostFiles.readWithNamedFiles(try KubeadmHost.hostFiles(on: plane), host: "cp-1", on: plane.disk).files]
         self.host = isNew ? ModelHost() : plane
         self.hostName = "cp-\(number)"
+        let journal = MemoryFiles()
+        self.journal = LineageStore(path: "/journal", cluster: "host") { journal }
         self.now = Timestamp(seconds: 1_800_000_000 + Int64(number))
         self.store = LineageStore(path: "/store", cluster: "cp") { files }
         self.destination = isNew ? nil : self.store
@@ -119,7 +124,7 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
         var live = LiveCluster()
         guard endpoints.hasPrefix("127."), let data else { return live }
         live.fingerprint = ClusterFingerprint(clusterID: data, kubeSystem: Array(self.liveUID.utf8))
-        live.hasQuorum = true
+        live.hasQuorum = !self.withoutQuorum.contains(data)
         live.revision = self.liveRevision
         live.voters = self.voters
         live.unstartedPeerURLs = self.unstartedPeerURLs
@@ -168,8 +173,8 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
             clusterID: String(CRC32C.checksum(Array(seed.utf8)), radix: 16), revision: revision)
         data.bump = bump
         data.isFromReplica = replica != nil
-        data.snapshot = "s1"
-        data.timeline = "f1"
+        data.snapshot = request.readsOwnData ? nil : "s1"
+        data.timeline = request.readsOwnData ? nil : "f1"
         try self.host.put(data.clusterID, at: "\(data.dataDirectory)/member/snap/db")
         return data
     }

@@ -62,10 +62,10 @@ extension HostRestore {
 
     /// Builds and checks the data and, if approved, records the restore. The control plane is not touched.
     private func prepare(_ host: KubeadmHost, _ lineage: Lineage) throws -> Preparation {
+        let present = self.io.clusterID(of: "\(host.dataDirectory)/member")
         let situation = Situation(
-            host: host, clusterID: self.io.clusterID(of: "\(host.dataDirectory)/member"),
-            live: self.io.observe(host.clientURLs),
-            lineage: lineage)
+            host: host, clusterID: present, live: self.io.observe(host.clientURLs), lineage: lineage,
+            restore: self.restore(thatProduced: present, in: lineage.record))
         var (selection, joined) = (self.options.selection, String?.none)
         switch try self.role(in: situation) {
         case .alreadyRestored(let id): return .alreadyRestored(situation, clusterID: id)
@@ -152,7 +152,7 @@ extension HostRestore {
         if alone, !situation.live.hasQuorum, selection.target == .latest, selection.snapshot == nil,
             !self.options.allowsOtherCluster,
             let member = try host.lastUsedData(), let id = self.io.clusterID(of: member),
-            let backedUp = self.source.lastRevision(continuedBy: host.name, of: id)
+            let backedUp = self.revisionRequired(ofOwnData: id, situation)
         {
             var own = request
             own.ownData = member
@@ -174,6 +174,17 @@ extension HostRestore {
         try self.io.system.disk.deleteTree(data.scratch)
         request.mayUseReplica = false
         return try self.source.build(request)
+    }
+
+    /// The revision that a member's own data must have to take the place of the backups; nil if it cannot.
+    private func revisionRequired(ofOwnData clusterID: String, _ situation: Situation) -> Int64? {
+        // Until the backups of a restored cluster begin, only its members have its writes.
+        if self.options.namesNoPoint, let restore = situation.restore, restore.state != .abandoned,
+            self.source.timeline(of: clusterID) == nil
+        {
+            return 0
+        }
+        return self.source.lastRevision(continuedBy: situation.host.name, of: clusterID)
     }
 
     // MARK: Output
@@ -325,6 +336,9 @@ extension HostRestore {
             self.io.print(field: "Wrote", [file.path])
         }
         let kept = KubeadmHost.keptName(at: self.time)
+        var noted = plan.restore
+        noted.replacedClusterID = plan.situation.clusterID
+        self.addToJournal(noted)
         try self.io.withoutInterruption {
             try host.replaceData(with: "\(plan.data.dataDirectory)/member", keepingAs: kept, note: self.io.note)
         }
@@ -364,12 +378,17 @@ extension HostRestore {
     /// Completes a restore whose data is in place: the command was interrupted, or the store was unavailable.
     private func resume(_ id: String, _ situation: Situation) throws {
         let (host, record) = (situation.host, situation.lineage.record)
-        self.io.print(["This host has been restored to cluster \(id) already. To restore it again, use --new-restore."])
+        self.io.print([Self.alreadyRestored(to: id)])
         guard self.options.isApproved else {
             return self.io.print(host.isEtcdRunning ? [] : ["etcd is not running. To start it, add --approve."])
         }
         try host.start()
         var restore = RecordedRestore(clusterID: id, replacedClusterID: nil, host: self.io.hostName, time: self.io.now)
+        if let noted = situation.restore, !record.restores.contains(where: { $0.clusterID == id }) {
+            // With its members, the hosts that it has left out can be told what to do.
+            restore = noted
+            restore.replacedClusterID = nil
+        }
         if !record.accepts(id) {
             if let current = record.current, situation.live.fingerprint?.origin(comparedWith: current) == .different,
                 !self.options.allowsOtherCluster

@@ -10,6 +10,8 @@ extension HostRestore {
         var clusterID: String?
         var live: LiveCluster
         var lineage: Lineage
+        /// The restore that has produced the member's data, unless a later one is to replace it.
+        var restore: RecordedRestore?
     }
 
     /// This host's part in a restore.
@@ -21,29 +23,26 @@ extension HostRestore {
 
     func role(in situation: Situation) throws(CommandError) -> Role {
         if let id = self.options.clusterID { return try self.role(joining: id, in: situation) }
+        if let restore = situation.restore {
+            // The other hosts may have completed the restore since this one was interrupted.
+            let isResumed =
+                try situation.host.isInterrupted() && restore.state != .abandoned && self.options.agree(with: restore)
+            let isRepeated = self.repeats(restore, situation.live) {
+                self.peers(
+                    in: InitialCluster(restore.members), serve: ClusterFingerprint(clusterID: restore.clusterID), situation)
+            }
+            if isResumed || isRepeated { return .alreadyRestored(clusterID: restore.clusterID) }
+        }
         guard let last = situation.lineage.record.restores.last, last.state != .abandoned,
-            !last.members.isEmpty
+            !last.members.isEmpty, situation.clusterID != last.clusterID
         else { return .begin }
         let (names, own) = (InitialCluster(last.members).names, self.options.selection)
         let (agrees, isRecent) = (self.options.agree(with: last), self.isRecent(last))
-        // The other hosts may have completed the restore since this one was interrupted.
-        if situation.clusterID == last.clusterID, agrees, try situation.host.isInterrupted() {
-            return .alreadyRestored(clusterID: last.clusterID)
-        }
         if self.options.beginsNewRestore {
             // The same command on every host still makes one cluster.
             guard agrees, isRecent, last.parameters["newRestore"] != nil, last.target == self.options.targetText,
-                last.host != self.io.hostName, situation.clusterID != last.clusterID
+                last.host != self.io.hostName
             else { return .begin }
-        }
-        if situation.clusterID == last.clusterID {
-            let isWaiting = last.state == .pending && (own.target != .latest || names.count > 1 && !situation.live.hasQuorum)
-            // Repeating "10m" would roll this host back alone, and repeating "latest" would lose the last writes. Only a restore
-            // to one member, which has lost its quorum since, needs the latest point again.
-            let isLostAgain = own.target == .latest && names.count == 1 && !situation.live.hasQuorum
-            let isRepeated = last.target == self.options.targetText && !isLostAgain
-            return agrees && (own.snapshot != nil || isRecent && (isWaiting || isRepeated || self.options.hasFixedTarget))
-                ? .alreadyRestored(clusterID: last.clusterID) : .begin
         }
         guard names != [situation.host.name], try self.keptData(of: last.clusterID, on: situation.host) == nil else {
             return .begin

@@ -16,6 +16,7 @@ extension HostRestore {
         let node = self.options.nodeName ?? self.io.hostName.lowercased()
         let newest = try NewControlPlane(newestFiles, name: node, address: address, on: system)
         let lineage = try self.readLineage(preferring: nil)
+        if self.showFinishedRestore(of: newest, in: lineage.record) { return }
         if let last = lineage.record.restores.last, last.host != self.io.hostName { try self.requireNoRival(last) }
         try self.source.checkTimeline(of: self.options.selection)
         // The service outlives a `kubeadm reset` of its host.
@@ -63,6 +64,7 @@ extension HostRestore {
         restore.parameters = selection.parameters(of: data)
         restore.replacesRunningCluster = self.options.replacesRunningCluster
         let failure = try self.record(restore, in: lineage)
+        self.addToJournal(restore)
         let configuration = encryption.contents.kubeadm
         let result = try plane.install(data: "\(data.dataDirectory)/member", configuration: configuration, time: self.time)
         self.io.print(field: "Added keys", encryption.addedKeys)
@@ -70,7 +72,7 @@ extension HostRestore {
         self.io.print(Self.preparations(configuration, pods, directory: result.directory))
         self.io.print([
             "", "To start Kubernetes\(configuration?.kubernetesVersion.map { ", with kubeadm \($0)" } ?? ""):",
-            "  " + result.commands.map { shellCommand(["sudo"] + $0) }.joined(separator: " && "), "",
+            Self.line(running: result.commands), "",
             "Then delete the lost hosts' Nodes, join new hosts, and restart the kubelet on nodes that joined after the recovery point.",
         ])
         if !plane.apiServerFiles.isEmpty {
@@ -78,6 +80,25 @@ extension HostRestore {
             self.io.print(plane.apiServerFiles.map { "  \($0)" })
         }
         self.io.print(self.stepsToResumeBackups(of: data.clusterID, recordFailure: failure))
+    }
+
+    /// Says what is left to do, if the command is repeated before `kubeadm init`.
+    /// - Returns: Whether it is.
+    private func showFinishedRestore(of plane: NewControlPlane, in record: StoreRecord) -> Bool {
+        let present = self.io.clusterID(of: "\(plane.dataDirectory)/member")
+        guard let restore = self.restore(thatProduced: present, in: record),
+            restore.members == "\(plane.name)=\(plane.peerURL)", self.repeats(restore, LiveCluster(), peersServe: { false }),
+            let commands = plane.remainingCommands()
+        else { return false }
+        let id = restore.clusterID
+        let isRecorded = record.current?.clusterID == id || record.restores.contains { $0.clusterID == id }
+        self.io.print([Self.alreadyRestored(to: id), "", "To start Kubernetes:", Self.line(running: commands), ""])
+        self.io.print(self.stepsToResumeBackups(of: id, recordFailure: isRecorded ? nil : "it could not be written to"))
+        return true
+    }
+
+    private static func line(running commands: [[String]]) -> String {
+        "  " + commands.map { shellCommand(["sudo"] + $0) }.joined(separator: " && ")
     }
 
     private func hostFiles(at time: Timestamp?) throws -> HostFiles {

@@ -6,6 +6,8 @@ package protocol HostRestoreIO {
     var system: any HostSystem { get }
     var hostName: String { get }
     var now: Timestamp { get }
+    /// This host's own record of the restores that it has made.
+    var journal: LineageStore { get }
     /// Asks the member at these comma-separated client URLs, and through it the others.
     func observe(_ endpoints: String) -> LiveCluster
     func isAPIServerReady(at url: String) -> Bool

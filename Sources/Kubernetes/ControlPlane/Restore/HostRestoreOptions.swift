@@ -58,7 +58,7 @@ package struct HostRestoreOptions: Sendable {
 
     /// Whether nothing in these flags contradicts a recorded restore.
     func agree(with restore: RecordedRestore) -> Bool {
-        guard let recorded = Selection(restore) else { return false }
+        guard let recorded = Selection(describing: restore) else { return false }
         func fits<Value: Equatable>(_ given: Value?, _ value: Value?) -> Bool { given == nil || given == value }
         let (own, members) = (self.selection, InitialCluster(restore.members))
         let hasNoTarget = own.target == .latest && own.recovery.timeline == nil
@@ -73,15 +73,21 @@ package struct HostRestoreOptions: Sendable {
 extension HostRestoreOptions.Selection {
     /// Nil if other hosts cannot repeat the restore: a controller recorded it, or it used a member's own data.
     init?(_ restore: RecordedRestore) {
+        guard restore.parameters["snapshot"] != nil else { return nil }
+        self.init(describing: restore)
+    }
+
+    /// Nil if a controller recorded the restore. It has no snapshot if a member's own data was used.
+    fileprivate init?(describing restore: RecordedRestore) {
         let values = restore.parameters
-        guard let snapshot = values["snapshot"], let token = values["token"],
+        guard let token = values["token"],
             let revision = values["revision"].flatMap({ Int64($0) }), revision > 0,
             let bump = values["bump"].flatMap({ Int64($0) }), bump >= 0
         else { return nil }
         self.init()
         self.target = .revision(revision)
         self.recovery = RecoveryOptions(fields: values)
-        self.snapshot = snapshot
+        self.snapshot = values["snapshot"]
         self.bump = bump
         self.initialCluster = restore.members
         self.token = token
@@ -92,7 +98,7 @@ extension HostRestoreOptions.Selection {
         var values = ["revision": "\(data.revision)", "bump": "\(data.bump)", "allowDamagedLog": "false"]
         values.merge(self.recovery.fields) { $1 }
         values["snapshot"] = data.snapshot
-        values["timeline"] = data.timeline
+        values["timeline"] = data.timeline ?? self.recovery.timeline
         values["token"] = self.token
         return values
     }

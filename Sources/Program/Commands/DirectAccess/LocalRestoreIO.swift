@@ -23,6 +23,9 @@ struct LocalRestoreIO: HostRestoreIO {
 
     var hostName: String { ProcessEnvironment.hostName }
     var now: Timestamp { SystemClock().now() }
+    var journal: LineageStore {
+        LineageStore(path: RestoreJournal.directory, cluster: RestoreJournal.name) { RestoreJournal.files }
+    }
 
     func observe(_ endpoints: String) -> LiveCluster {
         Self.wait { () -> LiveCluster in

@@ -1,0 +1,64 @@
+internal import Backups
+internal import Platform
+
+// Recognizes a command that this host has carried out already. Restoring again would discard the writes since.
+extension HostRestore {
+    /// Notes a restore on this host before its data is put in place. An entry counts only while the member has that data.
+    func addToJournal(_ restore: RecordedRestore) {
+        let journal = self.io.journal
+        do throws(BackupError) {
+            try StoreRecord.record(restore, of: journal.cluster, after: try journal.read(), in: try journal.open())
+        } catch {
+            self.io.note("The restore is not noted on this host, so only the backup store can know of it: \(error.message)")
+        }
+    }
+
+    /// The restore that has produced a member's data, from the store's record or else from this host's journal.
+    /// - Returns: Nil if there is none, or if a later one has replaced it or is about to.
+    func restore(thatProduced clusterID: String?, in record: StoreRecord) -> RecordedRestore? {
+        guard let id = clusterID else { return nil }
+        var noted = (try? self.io.journal.read())?.restores.last { $0.clusterID == id }
+        // Only the store knows how a restore has ended.
+        noted?.state = record.current?.clusterID == id ? .completed : .pending
+        let recorded = record.restores.last { $0.clusterID == id && !$0.members.isEmpty }
+        guard let own = recorded ?? noted else { return nil }
+        let place = record.restores.lastIndex { $0.clusterID == id }
+        for (index, other) in record.restores.enumerated() where other.state != .abandoned {
+            if let place {
+                if index > place { return nil }
+            } else if other.replacedClusterID == id {
+                return nil
+            } else if let time = other.time, let ownTime = own.time, time > ownTime {
+                return nil
+            }
+        }
+        return own
+    }
+
+    /// Whether the options ask for the restore that has produced this host's data.
+    /// - Parameters:
+    ///   - live: What this host's member reports.
+    ///   - peersServe: Whether the other restored members have a quorum.
+    func repeats(_ restore: RecordedRestore, _ live: LiveCluster, peersServe: () -> Bool) -> Bool {
+        let (options, own, isRecent) = (self.options, self.options.selection, self.isRecent(restore))
+        guard options.agree(with: restore), !options.beginsNewRestore, restore.state != .abandoned || live.hasQuorum else {
+            return false
+        }
+        if own.snapshot != nil || options.hasFixedTarget { return true }
+        // Much later, "10m" and "before the last deletion" mean another point.
+        guard own.target == .latest else { return isRecent }
+        let (isAlone, isPending) = (InitialCluster(restore.members).names.count == 1, restore.state == .pending)
+        guard restore.isToLatest else { return isRecent && isPending && !isAlone && !live.hasQuorum }
+        if live.hasQuorum || peersServe() {
+            // A preview without flags is how the timelines are listed.
+            return isRecent || options.isApproved || options.members != nil || !options.namesNoPoint
+        }
+        // A single member without a quorum is still starting, unless it has served or has been joined. Then it is lost again.
+        let wasJoined = InitialCluster(live.voters).names.count > 1 || !live.unstartedPeerURLs.isEmpty
+        return isRecent && (!isAlone || isPending && !wasJoined)
+    }
+
+    static func alreadyRestored(to clusterID: String) -> String {
+        "This host has been restored to cluster \(clusterID) already. To restore it again, use --new-restore."
+    }
+}

@@ -1,0 +1,79 @@
+internal import Backups
+@testable internal import ControlPlane
+internal import FakeBackupStore
+internal import Platform
+internal import Testing
+
+@Suite("Repeating restore-host")
+struct RepeatedRestoreTests {
+    private let files: MemoryFiles
+
+    init() throws { self.files = try RestoreModel.renewLease(in: MemoryFiles()) }
+
+    private func restores() throws -> [RecordedRestore] { try StoreRecord.read(of: "cp", in: self.files).restores }
+
+    /// The only host that is left, after its recovery.
+    private func recoveredSurvivor() throws -> RestoreModel {
+        let model = try RestoreModel(1, self.files)
+        model.responding = ["cp-1"]
+        model.withoutQuorum = [RestoreModel.original]
+        model.backedUp = 5
+        try model.restore { $0.members = ["cp-1"] }
+        model.voters = "cp-1=https://10.0.0.1:2380"
+        return model
+    }
+
+    @Test("A fixed target is recognized a week later, also if the store does not know the restore", arguments: [false, true])
+    func fixedTarget(isRecorded: Bool) throws {
+        let (model, other) = (try RestoreModel(1, self.files), MemoryFiles())
+        try model.restore { $0.selection.target = .revision(7) }
+        let id = try #require(model.data)
+        if !isRecorded { model.store = LineageStore(path: "/store", cluster: "cp") { other } }
+        model.now = model.now + .seconds(7 * 86_400)
+        try model.restore { $0.selection.target = .revision(7) }
+        let recorded = try model.store.read().restores
+        #expect(model.data == id && recorded.map(\.clusterID) == [id] && recorded.last?.members == RestoreModel.members)
+        try model.restore { $0.selection.target = .revision(6) }
+        #expect(model.data != id)
+    }
+
+    @Test("A survivor whose etcd is still starting is not restored again")
+    func startingSurvivor() throws {
+        let model = try self.recoveredSurvivor()
+        let id = try #require(model.data)
+        model.withoutQuorum.insert(id)
+        try model.restore { ($0.members, $0.isApproved) = (["cp-1"], false) }
+        #expect(model.output.contains("has been restored to cluster \(id) already"))
+    }
+
+    @Test("A survivor that loses its quorum again before its backups begin keeps its writes")
+    func lostAgain() throws {
+        let model = try self.recoveredSurvivor()
+        let id = try #require(model.data)
+        model.withoutQuorum.insert(id)
+        model.unstartedPeerURLs = ["https://10.0.0.2:2380"]
+        try model.restore { $0.members = ["cp-1"] }
+        #expect(model.data != id && model.lastBuild?.readsOwnData == true)
+    }
+
+    @Test("The command that goes back to the replaced cluster's backups is no repetition")
+    func goingBack() throws {
+        let model = try self.recoveredSurvivor()
+        let id = model.data
+        try model.restore { ($0.members, $0.selection.recovery.timeline) = (["cp-1"], "f1") }
+        #expect(model.data != id && model.lastBuild?.readsOwnData == false)
+    }
+
+    @Test("A new host is told again how to start Kubernetes, and keeps its data")
+    func newHost() throws {
+        let model = try RestoreModel(4, self.files, isNew: true)
+        try model.restore()
+        let id = try #require(model.data)
+        try model.restore()
+        let starts = model.output.split(separator: "\n").filter { $0.contains("sudo kubeadm init") }
+        #expect(starts.count == 2 && starts.first == starts.last)
+        #expect(try model.data == id && self.restores().map(\.clusterID) == [id])
+        try model.restore { $0.beginsNewRestore = true }
+        #expect(model.data != id)
+    }
+}
