@@ -12,6 +12,8 @@ struct ElectionState: Sendable {
     var election = WriterElection()
     /// Why the last step failed, and how many have in a row.
     var failure: (message: String, count: Int)?
+    /// The ID of the last cluster that was looked up in the ``RestoreJournal``.
+    var reportedClusterID: String?
 }
 
 extension ExternalTasks {
@@ -89,7 +91,15 @@ extension ExternalTasks {
     private func step(_ before: ElectionState, _ candidate: WriterElection.Candidate) -> ElectionState {
         var state = before
         do throws(BackupError) {
-            try state.election.step(candidate, in: try self.stores.files(of: state.store), at: self.stores.clock.uptime())
+            let files = try self.stores.files(of: state.store)
+            if let cluster = candidate.cluster, candidate.lease.access == .quorum, cluster.clusterID != state.reportedClusterID
+            {
+                // The step reports a store that fails, and the next one tries again.
+                let key = candidate.lease.owner.cluster
+                let isReported = (try? RestoreJournal.report(cluster, from: RestoreJournal.files, of: key, to: files)) != nil
+                if isReported { state.reportedClusterID = cluster.clusterID }
+            }
+            try state.election.step(candidate, in: files, at: self.stores.clock.uptime())
             state.failure = nil
         } catch {
             state.failure = (error.message, (before.failure?.count ?? 0) + 1)

@@ -67,11 +67,14 @@ extension HostRestore {
             host: host, clusterID: present, live: self.io.observe(host.clientURLs), lineage: lineage,
             restore: self.restore(thatProduced: present, in: lineage.record))
         var (selection, joined) = (self.options.selection, String?.none)
+        // Joining needs the record, and recognizing a finished restore does not.
+        if let id = self.options.clusterID, id != present { try self.requireSource(situation) }
         switch try self.role(in: situation) {
         case .alreadyRestored(let id): return .alreadyRestored(situation, clusterID: id)
         case .join(let recorded, let id): (selection, joined) = (recorded, id)
         case .begin: break
         }
+        try self.requireSource(situation)
         let expiries = try self.checkCertificates(of: host)
         let (members, excluded) = try self.chooseMembers(pinned: selection.initialCluster, situation)
         if let joined { try self.requireVacancy(in: joined, of: members, situation) }
@@ -164,6 +167,9 @@ extension HostRestore {
                 self.io.note("This member's own data cannot be used: \(error)")
             }
         }
+        guard self.source.store.outage == nil else {
+            throw StoreRequired(message: "This restore needs its backups, because it cannot use this member's own data.")
+        }
         // The snapshot is the reference. A first host's replica may be why nobody could join its last attempt, and hosts that are
         // given a token compare no cluster ID beforehand.
         request.mayUseReplica =
@@ -178,6 +184,7 @@ extension HostRestore {
 
     /// The revision that a member's own data must have to take the place of the backups; nil if it cannot.
     private func revisionRequired(ofOwnData clusterID: String, _ situation: Situation) -> Int64? {
+        if situation.lineage.store.outage != nil { return 0 }
         // Until the backups of a restored cluster begin, only its members have its writes.
         if self.options.namesNoPoint, let restore = situation.restore, restore.state != .abandoned,
             self.source.timeline(of: clusterID) == nil
@@ -201,6 +208,7 @@ extension HostRestore {
         self.io.print(plan.data.summary)
         self.io.print(field: "Members", members)
         self.io.print(field: "No response", live.failures)
+        self.io.print(field: "Not checked", self.skippedChecks(plan.situation))
         if plan.apiServer == nil {
             self.io.print(field: "Not checked", ["whether the Secrets decrypt: this host has no kube-apiserver"])
         } else {
@@ -208,7 +216,10 @@ extension HostRestore {
         }
         var warnings = plan.warnings + plan.startWarnings
         if plan.selection.target == .latest, live.revision > plan.data.revision {
-            let advice = "To keep its writes, first run: sudo quorate snapshot \(self.source.store.cluster) --wait"
+            let advice =
+                self.source.store.outage == nil
+                ? "To keep its writes, first run: sudo quorate snapshot \(self.source.store.cluster) --wait"
+                : "To keep its writes, restore that member instead"
             warnings.append(
                 "a member has revision \(live.revision). \(self.options.isApproved ? "Its old data is kept" : advice)")
         }
@@ -307,6 +318,13 @@ extension HostRestore {
     }
 
     private func backupsNotice(_ clusterID: String, recordFailure: String?) -> [String] {
+        if self.source.store.outage != nil, let destination, destination.path == self.source.store.path {
+            return [
+                "Nothing is backed up until \(destination.path) is back. Then quorate.service on this host records the restore "
+                    + "there, and backups resume, unless the old cluster serves again.",
+                self.rollbackNotice,
+            ]
+        }
         if let recordFailure {
             let command =
                 self.destination == nil

@@ -201,6 +201,7 @@ extension HostRestore {
     func checkOrigin(
         of data: RestoredMember, _ contents: RestoredContents, _ situation: Situation
     ) throws(CommandError) -> [String] {
+        guard situation.lineage.store.outage == nil else { return [] }
         let built = ClusterFingerprint(clusterID: data.clusterID, kubeSystem: contents.kubeSystem).kubeSystemUID
         // A member's own data says nothing about the backups that it is to continue.
         let (own, restored) =
@@ -249,7 +250,9 @@ extension HostRestore {
         let host = situation.host
         var present = InitialCluster(situation.live.voters)
         // A first member that has lost its data starts as an empty cluster of one.
-        if present.names.count < 2, let stored = situation.lineage.record.lease.map({ InitialCluster($0.members) }),
+        let known =
+            situation.lineage.store.outage == nil ? situation.lineage.record.lease?.members : host.etcd.flag("initial-cluster")
+        if present.names.count < 2, let stored = known.map({ InitialCluster($0) }),
             stored.names.contains(host.name) || present.names.isEmpty
         {
             present = stored
@@ -273,13 +276,15 @@ extension HostRestore {
         let excluded = present.names.filter { !chosen.names.contains($0) }
         // This host's member may be down.
         let endpoints = excluded.map(present.clientURLs).joined(separator: ",")
-        let responding = situation.live.responding + (endpoints.isEmpty ? [] : self.io.observe(endpoints).responding)
+        let others = endpoints.isEmpty ? LiveCluster() : self.io.observe(endpoints)
+        let responding = situation.live.responding + others.responding
         let running = excluded.filter { responding.contains($0) }
         guard running.count <= present.names.count / 2 else {
             throw CommandError(
                 .unsafe,
                 "\(running.joined(separator: ", ")) would keep their quorum, and go on as a second cluster. Restore them too")
         }
+        try self.requireNoQuorum(among: others, situation)
         return (chosen, excluded)
     }
 }

@@ -9,7 +9,7 @@ package struct HostRestore {
     struct Lineage {
         var store: LineageStore
         var record: StoreRecord
-        /// Whether it is only a copy's, because the store that this host backs up to is unavailable.
+        /// Whether it is only a copy's, or empty, because the store that this host backs up to is unavailable.
         var isFallback = false
     }
 
@@ -34,7 +34,7 @@ package struct HostRestore {
         self.time = io.now.namePart
     }
 
-    /// - Throws: A ``CommandError``, also at the end of a preview.
+    /// - Throws: A ``CommandError``, also at the end of a preview; ``StoreRequired``.
     package func run() throws {
         if let host = try KubeadmHost.read(on: self.io.system) {
             try self.runInPlace(on: host)
@@ -49,6 +49,7 @@ package struct HostRestore {
             self.io.note("Reading the record of restores in \(other.path)")
             if let record = other.readIfInUse() { return Lineage(store: other, record: record) }
         }
+        if self.source.store.outage != nil { return Lineage(store: self.source.store, record: StoreRecord(), isFallback: true) }
         do throws(BackupError) {
             return Lineage(store: self.source.store, record: try self.source.store.read(), isFallback: other != nil)
         } catch {
@@ -60,6 +61,7 @@ package struct HostRestore {
     /// - Returns: Why the controllers will not find the restore; nil if they will.
     /// - Throws: If another restore was recorded first.
     func record(_ restore: RecordedRestore, in lineage: Lineage) throws(CommandError) -> String? {
+        if let outage = lineage.store.outage { return outage }
         let unavailable = lineage.isFallback ? "\(self.destination?.path ?? "") is unavailable" : nil
         // The source then belongs to a cluster that this restore does not replace.
         if lineage.isFallback, self.options.allowsOtherCluster { return unavailable }

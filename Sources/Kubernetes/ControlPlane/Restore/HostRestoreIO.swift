@@ -48,6 +48,8 @@ package struct LineageStore: Sendable {
     package let path: String
     /// The name of the `EtcdCluster`.
     package let cluster: String
+    /// Why the store is left out; nil if it is used.
+    package private(set) var outage: String?
     let open: @Sendable () throws(BackupError) -> any BackupFiles
 
     package init(path: String, cluster: String, open: @escaping @Sendable () throws(BackupError) -> any BackupFiles) {
@@ -56,10 +58,27 @@ package struct LineageStore: Sendable {
         self.open = open
     }
 
-    func read() throws(BackupError) -> StoreRecord { try StoreRecord.read(of: self.cluster, in: try self.open()) }
+    /// The same store, whose every use fails at once.
+    package func leftOut(because outage: String) -> LineageStore {
+        let error = BackupError(.unavailable, at: self.path, outage)
+        var store = LineageStore(path: self.path, cluster: self.cluster) { () throws(BackupError) -> any BackupFiles in
+            throw error
+        }
+        store.outage = outage
+        return store
+    }
+
+    /// Blocks.
+    package func read() throws(BackupError) -> StoreRecord { try StoreRecord.read(of: self.cluster, in: try self.open()) }
 
     /// Nil if the store is unreachable or has never had a writer, as the mount point of a missing volume.
     func readIfInUse() -> StoreRecord? { (try? self.read()).flatMap { $0 == StoreRecord() ? nil : $0 } }
+}
+
+/// Thrown, before anything is changed, by a restore that cannot do without a store that was left out.
+package struct StoreRequired: Error {
+    /// Why, and what can be done without the store.
+    package let message: String
 }
 
 /// The words of commands that reach the same backups, with their access flags.

@@ -9,7 +9,8 @@ package struct StoredControlPlane: HostRestoreSource {
     package var commands = HostRestoreCommands()
     /// Where this host's controller keeps a warm replica of the store; nil if it keeps none.
     package var replicaDirectory: String?
-    private let offline: OfflineStore
+    /// Nil if the store is left out.
+    private let offline: OfflineStore?
     private let access: BackupAccess
     private let listed: BackupSource
     /// `--timeline`.
@@ -22,6 +23,15 @@ package struct StoredControlPlane: HostRestoreSource {
         self.access = access
         self.listed = listed
         self.chosenTimeline = timeline
+    }
+
+    /// For a store that is left out. Only a member's own data can be restored.
+    package init(without store: LineageStore, access: BackupAccess) {
+        self.store = store
+        self.offline = nil
+        self.access = access
+        self.listed = BackupSource(snapshots: [], archiveRoots: [])
+        self.chosenTimeline = nil
     }
 
     private static func list(_ path: String, _ access: BackupAccess) throws(CommandError) -> BackupSource {
@@ -40,6 +50,7 @@ package struct StoredControlPlane: HostRestoreSource {
     /// The snapshots without those that would be a newer base than the selected one, and the timeline to restore.
     private func backups(for selection: HostRestoreOptions.Selection, _ access: BackupAccess) throws -> (BackupSource, String?)
     {
+        guard self.offline != nil else { return (self.listed, nil) }
         var source = try Self.list(self.store.path, access)
         guard let pinned = selection.snapshot else { return (source, selection.recovery.timeline) }
         guard let place = source.snapshots.firstIndex(where: { $0.name == pinned }) else {
@@ -106,7 +117,8 @@ package struct StoredControlPlane: HostRestoreSource {
         request.lastSeen = max(build.lastSeen, self.listed.snapshots.map(\.contents.reached).max() ?? 0)
         for path in [request.dataDirectory, copy] { try disk.deleteTree(path) }
         // The running member needs room too.
-        let size = min(source.snapshots.last?.sizeBytes ?? 0, .max / 3) * (build.readsOwnData ? 3 : 2)
+        let ownSize: Int64? = build.ownData.flatMap { (try? disk.stat("\($0)/snap/db"))?.size }
+        let size = min(source.snapshots.last?.sizeBytes ?? ownSize ?? 0, .max / 3) * (build.readsOwnData ? 3 : 2)
         if let shortage = FreeSpaceReserve.standard.shortage(writing: size, at: scratch) {
             throw CommandError(.failed, "the restore needs more space in \(scratch): \(shortage)")
         }
@@ -130,12 +142,12 @@ package struct StoredControlPlane: HostRestoreSource {
         data.writtenBy = report.writtenBy
         data.snapshot = report.snapshot?.name
         data.timeline = report.snapshot?.labels.clusterID
-        data.summary = Self.describe(report)
+        data.summary = self.describe(report)
         return data
     }
 
-    private static func describe(_ report: RestoreReport) -> [String] {
-        let own = ["this member's own data, which has all that the backups have"]
+    private func describe(_ report: RestoreReport) -> [String] {
+        let own = ["this member's own data" + (self.offline == nil ? "" : ", which has all that the backups have")]
         let replica = report.usesBuiltDatabase ? ["this host's warm replica, so no snapshot was read"] : []
         let fields = [
             ("Lost", ["any writes after revision \(report.revision)"] + report.omitted),
@@ -153,7 +165,7 @@ package struct StoredControlPlane: HostRestoreSource {
     }
 
     package func hostFiles(at time: Timestamp?, where isAcceptable: (HostFiles) -> Bool) throws -> HostFiles? {
-        try self.offline.hostFiles(of: self.store.cluster, at: time, self.access.identities, isComplete: isAcceptable)
+        try self.offline?.hostFiles(of: self.store.cluster, at: time, self.access.identities, isComplete: isAcceptable)
     }
 
     package func lastRevision(continuedBy member: String, of clusterID: String) -> Int64? {

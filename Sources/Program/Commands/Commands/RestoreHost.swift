@@ -105,17 +105,55 @@ struct RestoreHost: AsyncParsableCommand {
         let lock = try system.disk.open("/run/quorate-restore-host.lock", .create)
         guard try lock.tryLock() else { throw CommandError(.unsafe, "another quorate restore-host is running on this host") }
         defer { try? lock.close() }
+        let isInPlace = host != nil
         try await blocking {
             let protected = SpecFiles.clusters(in: [ProtectionService.directory], disk: system.disk)
                 .filter { $0.spec.external != nil && $0.spec.backup != nil }
                 .map { ClusterPaths($0, base: ProtectionService.workingDirectory) }
             let only = protected.count == 1 ? protected[0] : nil
             if self.undo { return try HostRestore.undo(self.options, destination: only.map(Self.store), io: LocalRestoreIO()) }
-            let source = try self.open(protected)
-            let named = protected.filter { $0.cluster.name == source.store.cluster }
-            let own = named.first { $0.backups.path == source.store.path } ?? named.first ?? only
-            try HostRestore(self.options, from: source, destination: own.map(Self.store), io: LocalRestoreIO()).run()
+            try self.restore(protected, isInPlace: isInPlace)
         }
+    }
+
+    /// Tries without a store that cannot be read, and waits for it only if the restore needs it. Blocks.
+    /// - Parameter protected: The clusters in `/etc/quorate`.
+    private func restore(_ protected: [ClusterPaths], isInPlace: Bool) throws {
+        let (path, access) = try self.locate(protected)
+        let store = LineageStore(path: path, cluster: access.clusterName ?? Protect.defaultName) {
+            () throws(BackupError) -> any BackupFiles in
+            guard SnapshotLocation.isInBucket(path) else { return DirectoryFiles(path: path, disk: RealDisk()) }
+            return try access.opener.files(ofStore: path)
+        }
+        var outage = isInPlace ? LocalRestoreIO.outage(of: store) : nil
+        var opened: StoredControlPlane?
+        if outage == nil {
+            do throws(CommandError) { opened = try self.open(path, access, protected) } catch {
+                // The spec's store may be a volume that is not mounted. A path that was typed is more likely to be wrong.
+                guard isInPlace, error.status == .failed, self.from == nil else { throw error }
+                outage = String(error.message.prefix { $0 != "\n" })
+            }
+        }
+        if let opened { return try self.restore(from: opened, protected, isInPlace: isInPlace) }
+        let (io, cause) = (LocalRestoreIO(), outage ?? "")
+        io.note("The backup store \(path) is unavailable: \(cause)")
+        var source = StoredControlPlane(without: store.leftOut(because: cause), access: access)
+        source.commands = self.commands(for: source.store, access)
+        do { try self.restore(from: source, protected, isInPlace: isInPlace) } catch let need as StoreRequired {
+            io.note("\(need.message)\nTrying the store again, which can take minutes")
+            try self.restore(from: try self.open(path, access, protected), protected, isInPlace: isInPlace)
+        }
+    }
+
+    private func restore(from source: StoredControlPlane, _ protected: [ClusterPaths], isInPlace: Bool) throws {
+        let named = protected.filter { $0.cluster.name == source.store.cluster }
+        let only = protected.count == 1 ? protected[0] : nil
+        let own = named.first { $0.backups.path == source.store.path } ?? named.first ?? only
+        var destination = own.map(Self.store)
+        if isInPlace, let other = destination, other.path != source.store.path, let outage = LocalRestoreIO.outage(of: other) {
+            destination = other.leftOut(because: outage)
+        }
+        try HostRestore(self.options, from: source, destination: destination, io: LocalRestoreIO()).run()
     }
 
     private var options: HostRestoreOptions {
@@ -159,9 +197,8 @@ struct RestoreHost: AsyncParsableCommand {
             + keyring.words + ["--approve"]
     }
 
-    /// Blocks.
-    /// - Parameter protected: The clusters in `/etc/quorate`.
-    private func open(_ protected: [ClusterPaths]) throws(CommandError) -> StoredControlPlane {
+    /// Which store to restore from, and how to reach it. It is not read yet.
+    private func locate(_ protected: [ClusterPaths]) throws(CommandError) -> (path: String, access: BackupAccess) {
         let given = try self.from.map(Files.local)
         let matching = protected.filter { given == nil || $0.backups.path == given }
         let access = try self.keyring.open(fallback: matching.count == 1 ? matching[0] : nil)
@@ -169,6 +206,13 @@ struct RestoreHost: AsyncParsableCommand {
             throw CommandError(
                 .usage, "\(ProtectionService.directory) does not name one backup store: add --from s3://BUCKET/PREFIX")
         }
+        return (path, access)
+    }
+
+    /// Blocks.
+    private func open(
+        _ path: String, _ access: BackupAccess, _ protected: [ClusterPaths]
+    ) throws(CommandError) -> StoredControlPlane {
         do throws(CommandError) {
             // Without --spec, a store may have this cluster's backups under an earlier name. Their origin is checked later.
             let reader = access.reopened(store: self.keyring.spec == nil ? nil : access.store, cluster: access.clusterName)

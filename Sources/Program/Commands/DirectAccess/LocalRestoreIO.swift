@@ -12,6 +12,7 @@ internal import Network
 internal import Platform
 internal import Resources
 internal import Services
+internal import Synchronization
 internal import WALArchive
 internal import Workers
 
@@ -89,6 +90,32 @@ struct LocalRestoreIO: HostRestoreIO {
     func print(_ lines: [String]) { Output.standard().print(lines) }
     func print(field: String, _ values: [String]) { self.print(RestoreView.field(field, values)) }
     func note(_ line: String) { Output.standard().note("\(line)\n") }
+
+    /// The result of a read that may outlast the wait for it.
+    private final class StoreProbe: Sendable {
+        static let timeout = Duration.seconds(4)
+
+        let outage = Mutex<String?>("it did not respond within \(StoreProbe.timeout.components.seconds) s")
+    }
+
+    /// Why a store's record cannot be read now; nil if it can. A bucket's client would retry for over a minute.
+    static func outage(of store: LineageStore) -> String? {
+        let probe = StoreProbe()
+        _ = Self.wait { () async -> Bool in
+            await within(StoreProbe.timeout, SystemClock()) {
+                let failure: String?
+                do {
+                    _ = try await blocking { try store.read() }
+                    failure = nil
+                } catch {
+                    failure = "\(error)"
+                }
+                probe.outage.withLock { $0 = failure }
+            }
+            return true
+        }
+        return probe.outage.withLock { $0 }
+    }
 
     /// Nil if the work throws.
     private static func wait<Value: Sendable>(_ work: @escaping @Sendable () async throws -> Value) -> Value? {

@@ -1,0 +1,53 @@
+internal import Backups
+internal import FakeBackupStore
+internal import Testing
+
+@testable internal import Workers
+
+@Suite("Telling a store of a restore that was made without it")
+struct RestoreJournalTests {
+    private static func cluster(_ id: String, uid: String = "u1") -> ClusterFingerprint {
+        var cluster = ClusterFingerprint(clusterID: id)
+        cluster.kubeSystemUID = uid
+        return cluster
+    }
+
+    private static func restore(
+        _ id: String, replacing old: String, _ state: RecordedRestore.State = .pending
+    ) -> RecordedRestore {
+        var restore = RecordedRestore(clusterID: id, replacedClusterID: old, host: "cp-1")
+        restore.state = state
+        restore.members = "cp-1=https://10.0.0.1:2380"
+        return restore
+    }
+
+    @Test("The last of several restores replaces the store's cluster, but not while that is running")
+    func recorded() {
+        let noted = [Self.restore("b1", replacing: "a1", .abandoned), Self.restore("c1", replacing: "b1")]
+        let record = StoreRecord(current: Self.cluster("a1"))
+        let restore = RestoreJournal.unrecordedRestore(to: Self.cluster("c1"), among: noted, record)
+        #expect(restore == Self.restore("c1", replacing: "a1") && restore?.replacesRunningCluster == false)
+    }
+
+    @Test("A store is not told if it has gone on without this host, has abandoned the restore, or is another cluster's")
+    func notRecorded() {
+        let (noted, old) = ([Self.restore("b1", replacing: "a1")], Self.cluster("a1"))
+        let records = [
+            StoreRecord(current: Self.cluster("d1"), restores: [Self.restore("d1", replacing: "a1", .completed)]),
+            StoreRecord(current: old, restores: [Self.restore("d1", replacing: "a1")]),
+            StoreRecord(current: old, restores: [Self.restore("b1", replacing: "a1", .abandoned)]),
+            StoreRecord(current: Self.cluster("a1", uid: "u2")),
+            StoreRecord(),
+        ]
+        for record in records {
+            #expect(RestoreJournal.unrecordedRestore(to: Self.cluster("b1"), among: noted, record) == nil)
+        }
+    }
+
+    @Test("A host that was never restored makes no request")
+    func noJournal() throws {
+        let store = MemoryFiles()
+        try RestoreJournal.report(Self.cluster("b1"), from: MemoryFiles(), of: "cp", to: store)
+        #expect(store.takeCalls().isEmpty)
+    }
+}

@@ -1,0 +1,81 @@
+internal import Backups
+@testable internal import ControlPlane
+internal import FakeBackupStore
+internal import Platform
+internal import Testing
+
+@Suite("restore-host without the backup store")
+struct RestoreWithoutStoreTests {
+    private let files: MemoryFiles
+    /// The only host that is left.
+    private let model: RestoreModel
+
+    init() throws {
+        let files = try RestoreModel.renewLease(in: MemoryFiles())
+        let model = try RestoreModel(1, files)
+        model.store = model.store.leftOut(because: "it did not respond")
+        model.versions = []
+        model.responding = ["cp-1"]
+        model.withoutQuorum = [RestoreModel.original]
+        model.tick = { Issue.record("waited for the writer") }
+        self.files = files
+        self.model = model
+    }
+
+    @Test("A preview says what it could not check, and changes nothing")
+    func preview() throws {
+        let model = self.model
+        let error = #expect(throws: CommandError.self) { try model.restore { ($0.members, $0.isApproved) = (["cp-1"], false) } }
+        #expect(error?.message.hasSuffix("restore-host --members cp-1 --approve") == true)
+        #expect(model.output.contains("Not checked: whether /store has later writes"))
+        #expect(try model.journal.read().restores.isEmpty && model.data == RestoreModel.original && !model.wasStopped)
+    }
+
+    @Test("A survivor is restored once from its own data, and the store can be told afterwards")
+    func survivor() throws {
+        let model = self.model
+        try model.restore { $0.members = ["cp-1"] }
+        let id = try #require(model.data)
+        #expect(id != RestoreModel.original && model.lastBuild?.readsOwnData == true)
+        let noted = try #require(try model.journal.read().restores.last)
+        #expect(noted.clusterID == id && noted.replacedClusterID == RestoreModel.original && !noted.replacesRunningCluster)
+
+        model.now = model.now + .seconds(7200)
+        try model.restore { $0.members = ["cp-1"] }
+        #expect(model.data == id && model.output.contains("has been restored to cluster \(id) already"))
+        #expect(try StoreRecord.read(of: "cp", in: self.files).restores.isEmpty)
+
+        model.store = try #require(model.destination)
+        model.tick = {}
+        try model.restore { $0.members = ["cp-1"] }
+        let restores = try StoreRecord.read(of: "cp", in: self.files).restores
+        #expect(model.data == id && restores == [noted])
+    }
+
+    @Test("Any other restore needs the store", arguments: ["all", "two", "target", "join"])
+    func storeRequired(form: String) {
+        let model = self.model
+        #expect(throws: StoreRequired.self) {
+            try model.restore { options in
+                if form == "two" { options.members = ["cp-1", "cp-2"] }
+                if form == "join" { options.clusterID = "b1" }
+                if form == "target" {
+                    options.members = ["cp-1"]
+                    options.selection.target = .revision(7)
+                }
+            }
+        }
+        #expect(model.data == RestoreModel.original && !model.wasStopped)
+    }
+
+    @Test("A second survivor does not begin a cluster beside the first")
+    func secondSurvivor() throws {
+        let (model, peer) = (self.model, try RestoreModel(2, self.files))
+        try peer.host.put("b1", at: "/mnt/etcd/member/snap/db")
+        peer.responding = ["cp-2"]
+        model.peers = [peer]
+        let error = #expect(throws: CommandError.self) { try model.restore { $0.members = ["cp-1"] } }
+        #expect(error?.message.contains("etcd has quorum on cp-2") == true)
+        #expect(model.data == RestoreModel.original && !model.wasStopped)
+    }
+}
