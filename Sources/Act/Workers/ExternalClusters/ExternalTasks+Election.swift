@@ -96,7 +96,7 @@ extension ExternalTasks {
             {
                 // The step reports a store that fails, and the next one tries again.
                 let key = candidate.lease.owner.cluster
-                let isReported = (try? RestoreJournal.report(cluster, from: RestoreJournal.files, of: key, to: files)) != nil
+                let isReported = (try? RestoreJournal.report(cluster, from: RestoreJournal.files, of: key, to: files)) == true
                 if isReported { state.reportedClusterID = cluster.clusterID }
             }
             try state.election.step(candidate, in: files, at: self.stores.clock.uptime())

@@ -14,15 +14,17 @@ package enum RestoreJournal {
     /// Records the restore that has produced a cluster, if the store was unavailable then. The election does the rest, as after
     /// any restore: the cluster becomes the store's current one once no writer serves the one that it has replaced. Blocks.
     /// - Parameter key: The name of the store's record.
+    /// - Returns: False if the store names no cluster, as the mount point of a missing volume does. Call it again then.
     static func report(
         _ cluster: ClusterFingerprint, from journal: any BackupFiles, of key: String, to store: any BackupFiles
-    ) throws(BackupError) {
+    ) throws(BackupError) -> Bool {
         // An unreadable journal must not stop the election.
         let noted = (try? StoreRecord.read(of: self.name, in: journal))?.restores ?? []
-        guard noted.contains(where: { $0.clusterID == cluster.clusterID }) else { return }
+        guard noted.contains(where: { $0.clusterID == cluster.clusterID }) else { return true }
         let record = try StoreRecord.read(of: key, in: store)
-        guard let restore = self.unrecordedRestore(to: cluster, among: noted, record) else { return }
+        guard let restore = self.unrecordedRestore(to: cluster, among: noted, record) else { return record.current != nil }
         try StoreRecord.record(restore, of: key, after: record, in: store)
+        return true
     }
 
     /// Nil unless the cluster descends from the store's current one, and no other restore has begun there.

@@ -47,7 +47,16 @@ struct RestoreJournalTests {
     @Test("A host that was never restored makes no request")
     func noJournal() throws {
         let store = MemoryFiles()
-        try RestoreJournal.report(Self.cluster("b1"), from: MemoryFiles(), of: "cp", to: store)
-        #expect(store.takeCalls().isEmpty)
+        let isReported = try RestoreJournal.report(Self.cluster("b1"), from: MemoryFiles(), of: "cp", to: store)
+        #expect(isReported && store.takeCalls().isEmpty)
+    }
+
+    @Test("The mount point of a missing volume is not written to, and does not count as told")
+    func missingVolume() throws {
+        let (journal, mountPoint) = (MemoryFiles(), MemoryFiles())
+        try StoreRecord.record(Self.restore("b1", replacing: "a1"), of: RestoreJournal.name, after: StoreRecord(), in: journal)
+        let isReported = try RestoreJournal.report(Self.cluster("b1"), from: journal, of: "cp", to: mountPoint)
+        let written = try mountPoint.list("")
+        #expect(!isReported && written.isEmpty)
     }
 }
