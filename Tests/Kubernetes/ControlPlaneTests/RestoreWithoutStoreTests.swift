@@ -52,6 +52,16 @@ struct RestoreWithoutStoreTests {
         #expect(model.data == id && restores == [noted])
     }
 
+    @Test("After a power loss between the renames, the journal still names the replaced cluster")
+    func powerLoss() throws {
+        let model = self.model
+        try model.host.disk.rename("\(StaticPod.directory)/etcd.yaml", to: "\(StaticPod.directory)/.etcd.yaml.restoring")
+        try model.host.disk.rename("/mnt/etcd/member", to: "/mnt/etcd/member.before-2")
+        try model.restore { $0.members = ["cp-1"] }
+        let noted = try #require(try model.journal.read().restores.last)
+        #expect(noted.clusterID == model.data && noted.replacedClusterID == RestoreModel.original)
+    }
+
     @Test("Any other restore needs the store", arguments: ["all", "two", "target", "join"])
     func storeRequired(form: String) {
         let model = self.model

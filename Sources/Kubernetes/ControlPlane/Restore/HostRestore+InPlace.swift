@@ -355,7 +355,8 @@ extension HostRestore {
         }
         let kept = KubeadmHost.keptName(at: self.time)
         var noted = plan.restore
-        noted.replacedClusterID = plan.situation.clusterID
+        // After a crash between the renames, the replaced data has been moved aside already.
+        noted.replacedClusterID = try host.lastUsedData().flatMap { self.io.clusterID(of: $0) }
         self.addToJournal(noted)
         try self.io.withoutInterruption {
             try host.replaceData(with: "\(plan.data.dataDirectory)/member", keepingAs: kept, note: self.io.note)
