@@ -37,6 +37,7 @@ struct RestoreWithoutStoreTests {
         try model.restore { $0.members = ["cp-1"] }
         let id = try #require(model.data)
         #expect(id != RestoreModel.original && model.lastBuild?.readsOwnData == true)
+        #expect(model.output.contains("sudo quorate restore-host --cluster-id \(id) --approve"))
         let noted = try #require(try model.journal.read().restores.last)
         #expect(noted.clusterID == id && noted.replacedClusterID == RestoreModel.original && !noted.replacesRunningCluster)
 

@@ -322,7 +322,8 @@ extension HostRestore {
             return [
                 "Nothing is backed up until \(destination.path) is back. Then quorate.service on this host records the restore "
                     + "there, and backups resume, unless the old cluster serves again.",
-                self.rollbackNotice,
+                "If the service is not running then, run this. It changes no data:",
+                "  sudo quorate restore-host --cluster-id \(clusterID) --approve", self.rollbackNotice,
             ]
         }
         if let recordFailure {
