@@ -79,6 +79,18 @@ struct RestoreWithoutStoreTests {
         #expect(model.data == RestoreModel.original && !model.wasStopped)
     }
 
+    @Test("A repeated rollback needs the store only if another host may have begun a later one")
+    func laterRestore() throws {
+        let model = try RestoreModel(2, self.files)
+        try model.restore { $0.selection.target = .revision(7) }
+        let id = try #require(model.data)
+        model.store = model.store.leftOut(because: "it did not respond")
+        try model.restore { $0.selection.target = .revision(7) }
+        #expect(model.data == id)
+        model.responding = ["cp-2", "cp-3"]
+        #expect(throws: StoreRequired.self) { try model.restore { $0.selection.target = .revision(7) } }
+    }
+
     @Test("A second survivor does not begin a cluster beside the first")
     func secondSurvivor() throws {
         let (model, peer) = (self.model, try RestoreModel(2, self.files))

@@ -70,7 +70,9 @@ extension HostRestore {
         // Joining needs the record, and recognizing a finished restore does not.
         if let id = self.options.clusterID, id != present { try self.requireSource(situation) }
         switch try self.role(in: situation) {
-        case .alreadyRestored(let id): return .alreadyRestored(situation, clusterID: id)
+        case .alreadyRestored(let id):
+            try self.requireNoLaterRestore(situation)
+            return .alreadyRestored(situation, clusterID: id)
         case .join(let recorded, let id): (selection, joined) = (recorded, id)
         case .begin: break
         }

@@ -21,6 +21,18 @@ extension HostRestore {
                 + "data, and the other hosts can then join it with kubeadm:\n  \(command)")
     }
 
+    /// Refuses to take a command for a repeated one if it may be meant to join a later restore, which only the store knows of.
+    func requireNoLaterRestore(_ situation: Situation) throws(StoreRequired) {
+        guard situation.lineage.store.outage != nil, self.options.clusterID == nil, let restore = situation.restore,
+            situation.live.hasQuorum
+        else { return }
+        let absent = InitialCluster(restore.members).names.filter { !situation.live.responding.contains($0) }
+        guard !absent.isEmpty else { return }
+        throw StoreRequired(
+            message: "This host has been restored to cluster \(restore.clusterID), but another restore may have begun on "
+                + "\(absent.joined(separator: ", ")), where etcd does not respond.")
+    }
+
     /// Refuses to begin a second cluster. Without the store's record, only the other hosts can tell of a first one.
     /// - Parameter others: What the members that are left out report.
     func requireNoQuorum(among others: LiveCluster, _ situation: Situation) throws(CommandError) {
