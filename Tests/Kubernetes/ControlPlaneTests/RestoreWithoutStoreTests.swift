@@ -63,32 +63,24 @@ struct RestoreWithoutStoreTests {
         #expect(noted.clusterID == model.data && noted.replacedClusterID == RestoreModel.original)
     }
 
-    @Test("Any other restore needs the store", arguments: ["all", "two", "target", "join"])
-    func storeRequired(form: String) {
-        let model = self.model
-        #expect(throws: StoreRequired.self) {
-            try model.restore { options in
-                if form == "two" { options.members = ["cp-1", "cp-2"] }
-                if form == "join" { options.clusterID = "b1" }
-                if form == "target" {
-                    options.members = ["cp-1"]
-                    options.selection.target = .revision(7)
-                }
-            }
-        }
-        #expect(model.data == RestoreModel.original && !model.wasStopped)
+    @Test(
+        "Only the recovery of this host alone does without the store", arguments: ["", "all", "two", "other", "target", "id"])
+    func survivorCommand(form: String) {
+        var options = HostRestoreOptions()
+        if form != "all" { options.members = ["cp-1"] }
+        if form == "two" { options.members = ["cp-1", "cp-2"] }
+        if form == "other" { options.members = ["cp-2"] }
+        if form == "target" { options.selection.target = .revision(7) }
+        if form == "id" { options.clusterID = "b1" }
+        #expect(options.recoversOnly("cp-1") == form.isEmpty)
     }
 
-    @Test("A repeated rollback needs the store only if another host may have begun a later one")
-    func laterRestore() throws {
-        let model = try RestoreModel(2, self.files)
-        try model.restore { $0.selection.target = .revision(7) }
-        let id = try #require(model.data)
-        model.store = model.store.leftOut(because: "it did not respond")
-        try model.restore { $0.selection.target = .revision(7) }
-        #expect(model.data == id)
-        model.responding = ["cp-2", "cp-3"]
-        #expect(throws: StoreRequired.self) { try model.restore { $0.selection.target = .revision(7) } }
+    @Test("A survivor without data needs the store")
+    func storeRequired() throws {
+        let model = self.model
+        try model.host.disk.deleteTree("/mnt/etcd/member")
+        #expect(throws: StoreRequired.self) { try model.restore { $0.members = ["cp-1"] } }
+        #expect(model.data == nil && !model.wasStopped)
     }
 
     @Test("A second survivor does not begin a cluster beside the first")

@@ -67,16 +67,11 @@ extension HostRestore {
             host: host, clusterID: present, live: self.io.observe(host.clientURLs), lineage: lineage,
             restore: self.restore(thatProduced: present, in: lineage.record))
         var (selection, joined) = (self.options.selection, String?.none)
-        // Joining needs the record, and recognizing a finished restore does not.
-        if let id = self.options.clusterID, id != present { try self.requireSource(situation) }
         switch try self.role(in: situation) {
-        case .alreadyRestored(let id):
-            try self.requireNoLaterRestore(situation)
-            return .alreadyRestored(situation, clusterID: id)
+        case .alreadyRestored(let id): return .alreadyRestored(situation, clusterID: id)
         case .join(let recorded, let id): (selection, joined) = (recorded, id)
         case .begin: break
         }
-        try self.requireSource(situation)
         let expiries = try self.checkCertificates(of: host)
         let (members, excluded) = try self.chooseMembers(pinned: selection.initialCluster, situation)
         if let joined { try self.requireVacancy(in: joined, of: members, situation) }

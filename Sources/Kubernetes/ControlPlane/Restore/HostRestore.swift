@@ -46,7 +46,7 @@ package struct HostRestore {
     func readLineage(preferring destination: LineageStore?) throws(CommandError) -> Lineage {
         let other = destination.flatMap { $0.path == self.source.store.path ? nil : $0 }
         if let other {
-            self.io.note("Reading the record of restores in \(other.path)")
+            self.io.note("Reading the record of restores in \(other.path), which can take minutes if that store is down")
             if let record = other.readIfInUse() { return Lineage(store: other, record: record) }
         }
         if self.source.store.outage != nil { return Lineage(store: self.source.store, record: StoreRecord(), isFallback: true) }

@@ -77,7 +77,6 @@ package struct LineageStore: Sendable {
 
 /// Thrown, before anything is changed, by a restore that cannot do without a store that was left out.
 package struct StoreRequired: Error {
-    /// Why, and what can be done without the store.
     package let message: String
 }
 

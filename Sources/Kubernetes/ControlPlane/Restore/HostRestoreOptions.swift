@@ -45,6 +45,11 @@ package struct HostRestoreOptions: Sendable {
     /// Whether these are the flags of a recovery from quorum loss: the survivors, and no point to go back to.
     var recoversQuorum: Bool { self.members != nil && self.namesNoPoint }
 
+    /// Whether these flags recover only this member. No other restore can do without the backup store.
+    package func recoversOnly(_ member: String) -> Bool {
+        self.recoversQuorum && self.members == [member] && self.clusterID == nil && !self.allowsOtherCluster
+    }
+
     var namesNoPoint: Bool {
         let own = self.selection
         return own.target == .latest && own.snapshot == nil && own.recovery.timeline == nil

@@ -105,55 +105,71 @@ struct RestoreHost: AsyncParsableCommand {
         let lock = try system.disk.open("/run/quorate-restore-host.lock", .create)
         guard try lock.tryLock() else { throw CommandError(.unsafe, "another quorate restore-host is running on this host") }
         defer { try? lock.close() }
-        let isInPlace = host != nil
+        let member = host?.name
         try await blocking {
             let protected = SpecFiles.clusters(in: [ProtectionService.directory], disk: system.disk)
                 .filter { $0.spec.external != nil && $0.spec.backup != nil }
                 .map { ClusterPaths($0, base: ProtectionService.workingDirectory) }
             let only = protected.count == 1 ? protected[0] : nil
             if self.undo { return try HostRestore.undo(self.options, destination: only.map(Self.store), io: LocalRestoreIO()) }
-            try self.restore(protected, isInPlace: isInPlace)
+            try self.restore(protected, member: member)
         }
     }
 
-    /// Tries without a store that cannot be read, and waits for it only if the restore needs it. Blocks.
-    /// - Parameter protected: The clusters in `/etc/quorate`.
-    private func restore(_ protected: [ClusterPaths], isInPlace: Bool) throws {
+    /// Blocks.
+    /// - Parameters:
+    ///   - protected: The clusters in `/etc/quorate`.
+    ///   - member: The name of this host's member; nil on a new host.
+    private func restore(_ protected: [ClusterPaths], member: String?) throws {
         let (path, access) = try self.locate(protected)
+        if let member, self.options.recoversOnly(member), self.from == nil,
+            protected.contains(where: { $0.backups.path == path })
+        {
+            return try self.restoreSurvivor(path, access, protected)
+        }
+        var notice = "Waiting for the backup store \(path), which can take minutes."
+        if let member, protected.count == 1 {
+            let command = shellCommand(HostRestoreCommands().restoreHost + ["--members", member])
+            notice += " Without it, one survivor of a quorum loss can be restored from its own data:\n  \(command)"
+        }
+        let source = try LocalRestoreIO.noting(notice) { try self.open(path, access, protected) }
+        try self.restore(from: source, protected)
+    }
+
+    /// Leaves out a store whose record cannot be read, and waits for it only if the member's own data cannot be used.
+    private func restoreSurvivor(_ path: String, _ access: BackupAccess, _ protected: [ClusterPaths]) throws {
         let store = LineageStore(path: path, cluster: access.clusterName ?? Protect.defaultName) {
             () throws(BackupError) -> any BackupFiles in
             guard SnapshotLocation.isInBucket(path) else { return DirectoryFiles(path: path, disk: RealDisk()) }
             return try access.opener.files(ofStore: path)
         }
-        var outage = isInPlace ? LocalRestoreIO.outage(of: store) : nil
+        var cause = ""
         var opened: StoredControlPlane?
-        if outage == nil {
+        switch LocalRestoreIO.probe(store) {
+        case .failure(let error): cause = error.message
+        case .success(let record):
             do throws(CommandError) { opened = try self.open(path, access, protected) } catch {
-                // The spec's store may be a volume that is not mounted. A path that was typed is more likely to be wrong.
-                guard isInPlace, error.status == .failed, self.from == nil else { throw error }
-                outage = String(error.message.prefix { $0 != "\n" })
+                // A volume that is not mounted has an empty record. Any other may name a running writer or a pending restore.
+                guard error.status == .failed, record == StoreRecord() else { throw error }
+                cause = String(error.message.prefix { $0 != "\n" })
             }
         }
-        if let opened { return try self.restore(from: opened, protected, isInPlace: isInPlace) }
-        let (io, cause) = (LocalRestoreIO(), outage ?? "")
-        io.note("The backup store \(path) is unavailable: \(cause)")
+        if let opened { return try self.restore(from: opened, protected) }
+        let io = LocalRestoreIO()
+        io.note("The backup store \(path) is left out: \(cause)")
         var source = StoredControlPlane(without: store.leftOut(because: cause), access: access)
         source.commands = self.commands(for: source.store, access)
-        do { try self.restore(from: source, protected, isInPlace: isInPlace) } catch let need as StoreRequired {
+        do { try self.restore(from: source, protected) } catch let need as StoreRequired {
             io.note("\(need.message)\nTrying the store again, which can take minutes")
-            try self.restore(from: try self.open(path, access, protected), protected, isInPlace: isInPlace)
+            try self.restore(from: try self.open(path, access, protected), protected)
         }
     }
 
-    private func restore(from source: StoredControlPlane, _ protected: [ClusterPaths], isInPlace: Bool) throws {
+    private func restore(from source: StoredControlPlane, _ protected: [ClusterPaths]) throws {
         let named = protected.filter { $0.cluster.name == source.store.cluster }
         let only = protected.count == 1 ? protected[0] : nil
         let own = named.first { $0.backups.path == source.store.path } ?? named.first ?? only
-        var destination = own.map(Self.store)
-        if isInPlace, let other = destination, other.path != source.store.path, let outage = LocalRestoreIO.outage(of: other) {
-            destination = other.leftOut(because: outage)
-        }
-        try HostRestore(self.options, from: source, destination: destination, io: LocalRestoreIO()).run()
+        try HostRestore(self.options, from: source, destination: own.map(Self.store), io: LocalRestoreIO()).run()
     }
 
     private var options: HostRestoreOptions {

@@ -95,26 +95,33 @@ struct LocalRestoreIO: HostRestoreIO {
     private final class StoreProbe: Sendable {
         static let timeout = Duration.seconds(4)
 
-        let outage = Mutex<String?>("it did not respond within \(StoreProbe.timeout.components.seconds) s")
+        let result = Mutex<Result<StoreRecord, BackupError>>(
+            .failure(BackupError(.unavailable, "it did not respond within \(StoreProbe.timeout.components.seconds) s")))
     }
 
-    /// Why a store's record cannot be read now; nil if it can. A bucket's client would retry for over a minute.
-    static func outage(of store: LineageStore) -> String? {
+    /// Reads a store's record, or fails after a few seconds. A bucket's client would retry for over a minute.
+    static func probe(_ store: LineageStore) -> Result<StoreRecord, BackupError> {
         let probe = StoreProbe()
         _ = Self.wait { () async -> Bool in
             await within(StoreProbe.timeout, SystemClock()) {
-                let failure: String?
-                do {
-                    _ = try await blocking { try store.read() }
-                    failure = nil
-                } catch {
-                    failure = "\(error)"
+                let read = try? await blocking { () -> Result<StoreRecord, BackupError> in
+                    Result { () throws(BackupError) -> StoreRecord in try store.read() }
                 }
-                probe.outage.withLock { $0 = failure }
+                if let read { probe.result.withLock { $0 = read } }
             }
             return true
         }
-        return probe.outage.withLock { $0 }
+        return probe.result.withLock { $0 }
+    }
+
+    /// Runs the work to its end, and notes a line if it takes more than a few seconds.
+    static func noting<Value>(_ line: String, ifSlow work: () throws -> Value) rethrows -> Value {
+        let alarm = Task {
+            try? await SystemClock().sleep(for: StoreProbe.timeout)
+            if !Task.isCancelled { LocalRestoreIO().note(line) }
+        }
+        defer { alarm.cancel() }
+        return try work()
     }
 
     /// Nil if the work throws.
