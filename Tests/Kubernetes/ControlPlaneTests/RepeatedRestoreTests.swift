@@ -56,6 +56,20 @@ struct RepeatedRestoreTests {
         #expect(model.data != id && model.lastBuild?.readsOwnData == true)
     }
 
+    @Test("After an incomplete rollback, a survivor keeps its own data only if that has new writes", arguments: [false, true])
+    func incompleteRollback(hasWrites: Bool) throws {
+        let model = try RestoreModel(1, self.files)
+        try model.restore { $0.selection.target = .revision(1000) }
+        let id = try #require(model.data)
+        model.withoutQuorum = [id]
+        model.responding = ["cp-1"]
+        // The model's latest revision and its bump are the time.
+        if hasWrites { model.now = model.now + .seconds(2000) }
+        try model.restore { $0.members = ["cp-1"] }
+        #expect(model.data != id && model.lastBuild?.readsOwnData == hasWrites && model.lastBuild?.continuesBackups == false)
+        #expect(model.output.contains("this member's data was rolled back") == hasWrites)
+    }
+
     @Test("The command that goes back to the replaced cluster's backups is no repetition")
     func goingBack() throws {
         let model = try self.recoveredSurvivor()

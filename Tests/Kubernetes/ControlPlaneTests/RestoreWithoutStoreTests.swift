@@ -38,6 +38,7 @@ struct RestoreWithoutStoreTests {
         let id = try #require(model.data)
         #expect(id != RestoreModel.original && model.lastBuild?.readsOwnData == true)
         #expect(model.output.contains("sudo quorate restore-host --cluster-id \(id) --approve"))
+        #expect(model.output.contains("Warning: the backups are not used (it did not respond), even if an earlier preview"))
         let noted = try #require(try model.journal.read().restores.last)
         #expect(noted.clusterID == id && noted.replacedClusterID == RestoreModel.original && !noted.replacesRunningCluster)
 

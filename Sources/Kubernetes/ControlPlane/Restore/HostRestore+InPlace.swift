@@ -156,6 +156,7 @@ extension HostRestore {
         {
             var own = request
             own.ownData = member
+            own.continuesBackups = self.source.timeline(of: id) != nil
             do {
                 let data = try self.source.build(own)
                 if data.revision >= backedUp { return data }
@@ -186,7 +187,10 @@ extension HostRestore {
         if self.options.namesNoPoint, let restore = situation.restore, restore.state != .abandoned,
             self.source.timeline(of: clusterID) == nil
         {
-            return 0
+            guard restore.state == .pending, InitialCluster(restore.members).names.count > 1 else { return 0 }
+            // It may never have had a quorum. Without a write of its own, the backups are later.
+            let start = ["revision", "bump"].compactMap { restore.parameters[$0] }.compactMap { Int64($0) }
+            return start.reduce(1, &+)
         }
         return self.source.lastRevision(continuedBy: situation.host.name, of: clusterID)
     }
@@ -211,7 +215,7 @@ extension HostRestore {
         } else {
             self.show(plan.encryption)
         }
-        var warnings = plan.warnings + plan.startWarnings
+        var warnings = self.ownDataWarnings(plan.data, plan.situation) + plan.warnings + plan.startWarnings
         if plan.selection.target == .latest, live.revision > plan.data.revision {
             let advice =
                 self.source.store.outage == nil

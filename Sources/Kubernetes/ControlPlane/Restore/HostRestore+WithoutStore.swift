@@ -14,6 +14,21 @@ extension HostRestore {
                 + "Nothing was changed. \(MissedRestore.replacement). If that is an unrelated cluster, add --replace-running")
     }
 
+    /// Why a member's own data may lack writes that the backups have.
+    func ownDataWarnings(_ data: RestoredMember, _ situation: Situation) -> [String] {
+        guard data.snapshot == nil else { return [] }
+        var warnings: [String] = []
+        if let outage = self.source.store.outage {
+            warnings.append(
+                "the backups are not used (\(outage)), even if an earlier preview used them. This member's own data ends at "
+                    + "revision \(data.revision), and may be older than they are")
+        }
+        if let restore = situation.restore, !restore.isToLatest, self.source.timeline(of: restore.clusterID) == nil {
+            warnings.append("this member's data was rolled back when \(restore.summary), and stays so")
+        }
+        return warnings
+    }
+
     /// What the store would have shown; nothing if it is used.
     func skippedChecks(_ situation: Situation) -> [String] {
         guard situation.lineage.store.outage != nil else { return [] }

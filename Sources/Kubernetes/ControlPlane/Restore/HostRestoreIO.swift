@@ -130,6 +130,8 @@ package struct MemberBuild: Sendable {
     package var mayUseReplica = true
     /// The `member` directory to read a copy of, instead of the backups. Its cluster must have no quorum.
     package var ownData: String?
+    /// Whether the backups are of the same cluster as ``ownData``, so that their revisions can be compared.
+    package var continuesBackups = false
 
     package var readsOwnData: Bool { self.ownData != nil }
 }

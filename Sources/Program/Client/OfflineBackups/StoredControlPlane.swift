@@ -142,12 +142,12 @@ package struct StoredControlPlane: HostRestoreSource {
         data.writtenBy = report.writtenBy
         data.snapshot = report.snapshot?.name
         data.timeline = report.snapshot?.labels.clusterID
-        data.summary = self.describe(report)
+        data.summary = Self.describe(report, of: build)
         return data
     }
 
-    private func describe(_ report: RestoreReport) -> [String] {
-        let own = ["this member's own data" + (self.offline == nil ? "" : ", which has all that the backups have")]
+    private static func describe(_ report: RestoreReport, of build: MemberBuild) -> [String] {
+        let own = ["this member's own data" + (build.continuesBackups ? ", which has all that the backups have" : "")]
         let replica = report.usesBuiltDatabase ? ["this host's warm replica, so no snapshot was read"] : []
         let fields = [
             ("Lost", ["any writes after revision \(report.revision)"] + report.omitted),
