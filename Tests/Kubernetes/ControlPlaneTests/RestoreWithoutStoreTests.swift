@@ -54,6 +54,31 @@ struct RestoreWithoutStoreTests {
         #expect(model.data == id && restores == [noted])
     }
 
+    @Test("Telling the store abandons another host's earlier restore only on request", arguments: [false, true])
+    func rival(namesCluster: Bool) throws {
+        let model = self.model
+        var rival = RecordedRestore(
+            clusterID: "b1", replacedClusterID: nil, host: "cp-2", time: model.now - Duration.seconds(60))
+        rival.members = "cp-2=https://10.0.0.2:2380"
+        try StoreRecord.record(rival, of: "cp", after: StoreRecord(), in: self.files)
+        try model.restore { $0.members = ["cp-1"] }
+        let id = try #require(model.data)
+        model.store = try #require(model.destination)
+        model.tick = {}
+        func run(replacing: Bool) throws {
+            try model.restore { options in
+                if namesCluster { options.clusterID = id } else { options.members = ["cp-1"] }
+                options.replacesRunningCluster = replacing
+            }
+        }
+        let error = #expect(throws: CommandError.self) { try run(replacing: false) }
+        let kept = try model.store.read().pendingRestore
+        #expect(error?.message.hasSuffix("add --replace-running") == true && kept?.clusterID == "b1")
+        try run(replacing: true)
+        let recorded = try model.store.read().pendingRestore
+        #expect(model.data == id && recorded?.clusterID == id)
+    }
+
     @Test("After a power loss between the renames, the journal still names the replaced cluster")
     func powerLoss() throws {
         let model = self.model

@@ -400,6 +400,12 @@ extension HostRestore {
     private func resume(_ id: String, _ situation: Situation) throws {
         let (host, record) = (situation.host, situation.lineage.record)
         self.io.print([Self.alreadyRestored(to: id)])
+        // Recording this restore abandons a pending one. With --new-restore, the writes since would be lost.
+        if !record.accepts(id), !self.options.replacesRunningCluster, let pending = record.pendingRestore,
+            pending.host != self.io.hostName, try self.keptData(of: pending.clusterID, on: host) == nil
+        {
+            try self.requireNoRival(pending, remedy: "To abandon it and keep this host's data instead, add --replace-running")
+        }
         guard self.options.isApproved else {
             return self.io.print(host.isEtcdRunning ? [] : ["etcd is not running. To start it, add --approve."])
         }

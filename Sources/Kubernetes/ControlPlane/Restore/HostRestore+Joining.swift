@@ -134,14 +134,17 @@ extension HostRestore {
     }
 
     /// Refuses to begin a second cluster while hosts other than this one are being restored.
-    func requireNoRival(_ restore: RecordedRestore) throws(CommandError) {
+    /// - Parameter remedy: How to go on anyway.
+    func requireNoRival(
+        _ restore: RecordedRestore, remedy: String = "To abandon it and restore here instead, add --new-restore"
+    ) throws(CommandError) {
         guard restore.state == .pending, !restore.members.isEmpty, self.isRecent(restore), !self.options.beginsNewRestore else {
             return
         }
         throw CommandError(
             .unsafe,
             "\(restore.summary) without this host. Once that cluster serves, add this host with kubeadm join --control-plane. "
-                + "To abandon it and restore here instead, add --new-restore")
+                + remedy)
     }
 
     /// Whether a restore that has had a quorum is still running without this host. If its data was lost since, joining it would
