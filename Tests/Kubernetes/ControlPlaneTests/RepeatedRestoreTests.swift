@@ -78,6 +78,16 @@ struct RepeatedRestoreTests {
         #expect(model.data != id && model.lastBuild?.readsOwnData == false)
     }
 
+    @Test("The printed command goes back after a restore to the latest point")
+    func goingBackFromLatest() throws {
+        let model = try RestoreModel(1, self.files)
+        try model.restore()
+        let id = model.data
+        #expect(model.output.contains("  sudo quorate restore-host --timeline f1 --new-restore\n"))
+        try model.restore { ($0.selection.recovery.timeline, $0.beginsNewRestore) = ("f1", true) }
+        #expect(model.data != id)
+    }
+
     @Test("A new host is told again how to start Kubernetes, and keeps its data")
     func newHost() throws {
         let model = try RestoreModel(4, self.files, isNew: true)

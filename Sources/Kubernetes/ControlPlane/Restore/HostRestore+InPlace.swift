@@ -371,7 +371,9 @@ extension HostRestore {
             if let timeline = self.source.timeline(of: old), !self.options.allowsOtherCluster {
                 // A copy may lack the last writes.
                 let isCopy = plan.situation.lineage.store.path != self.source.store.path
-                let words = (isCopy ? HostRestoreCommands() : self.source.commands).restoreHost + ["--timeline", timeline]
+                // Without --new-restore, it would repeat a restore to the latest point of that timeline.
+                let flags = ["--timeline", timeline, "--new-restore"]
+                let words = (isCopy ? HostRestoreCommands() : self.source.commands).restoreHost + flags
                 self.io.print([
                     "To go back, restore the end of its backups:", "  \(shellCommand(words))", "Without the store: \(undo)",
                 ])
