@@ -79,6 +79,22 @@ struct RestoreWithoutStoreTests {
         #expect(model.data == id && recorded?.clusterID == id)
     }
 
+    @Test("An interrupted --new-restore is carried out, unless its data is in place", arguments: [false, true])
+    func interruptedNewRestore(isInPlace: Bool) throws {
+        let model = self.model
+        func run() throws { try model.restore { ($0.members, $0.beginsNewRestore) = (["cp-1"], true) } }
+        try run()
+        if !isInPlace {
+            model.withoutQuorum.insert(try #require(model.data))
+            model.beforeStop = { throw CommandError(.failed, "injected") }
+            #expect(throws: CommandError.self) { try run() }
+        }
+        let id = model.data
+        try model.host.disk.rename("\(StaticPod.directory)/etcd.yaml", to: "\(StaticPod.directory)/.etcd.yaml.restoring")
+        try run()
+        #expect((model.data == id) == isInPlace)
+    }
+
     @Test("After a power loss between the renames, the journal still names the replaced cluster")
     func powerLoss() throws {
         let model = self.model

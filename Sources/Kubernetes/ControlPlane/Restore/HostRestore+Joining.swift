@@ -27,6 +27,7 @@ extension HostRestore {
             // The other hosts may have completed the restore since this one was interrupted.
             let isResumed =
                 try situation.host.isInterrupted() && restore.state != .abandoned && self.options.agree(with: restore)
+                && !self.retriesNewRestore(after: restore)
             let isRepeated = self.repeats(restore, situation.live) {
                 self.peers(
                     in: InitialCluster(restore.members), serve: ClusterFingerprint(clusterID: restore.clusterID), situation)

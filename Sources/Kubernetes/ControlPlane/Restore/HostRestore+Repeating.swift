@@ -35,6 +35,12 @@ extension HostRestore {
         return own
     }
 
+    /// Whether this is a `--new-restore` whose earlier attempt was noted, but has not replaced the data of this restore.
+    func retriesNewRestore(after restore: RecordedRestore) -> Bool {
+        guard self.options.beginsNewRestore, let last = (try? self.io.journal.read())?.restores.last else { return false }
+        return last.clusterID != restore.clusterID
+    }
+
     /// Whether the options ask for the restore that has produced this host's data.
     /// - Parameters:
     ///   - live: What this host's member reports.
