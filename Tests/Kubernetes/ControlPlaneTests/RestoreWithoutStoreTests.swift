@@ -125,6 +125,16 @@ struct RestoreWithoutStoreTests {
         #expect(model.data == nil && !model.wasStopped)
     }
 
+    @Test("A host without data notes the copy's cluster as the replaced one")
+    func copyWithoutData() throws {
+        let model = try RestoreModel(1, self.files)
+        model.destination = LineageStore(path: "/unmounted", cluster: "cp") { MemoryFiles() }
+        try model.host.disk.deleteTree("/mnt/etcd/member")
+        try model.restore { $0.members = ["cp-1"] }
+        let noted = try #require(try model.journal.read().restores.last)
+        #expect(noted.clusterID == model.data && noted.replacedClusterID == RestoreModel.original)
+    }
+
     @Test("A second survivor does not begin a cluster beside the first")
     func secondSurvivor() throws {
         let (model, peer) = (self.model, try RestoreModel(2, self.files))

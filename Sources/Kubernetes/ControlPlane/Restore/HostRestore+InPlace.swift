@@ -358,7 +358,8 @@ extension HostRestore {
         let kept = KubeadmHost.keptName(at: self.time)
         var noted = plan.restore
         // After a crash between the renames, the replaced data has been moved aside already.
-        noted.replacedClusterID = try host.lastUsedData().flatMap { self.io.clusterID(of: $0) }
+        let replaced = try host.lastUsedData().flatMap { self.io.clusterID(of: $0) }
+        noted.replacedClusterID = replaced ?? plan.situation.lineage.record.current?.clusterID
         self.addToJournal(noted)
         try self.io.withoutInterruption {
             try host.replaceData(with: "\(plan.data.dataDirectory)/member", keepingAs: kept, note: self.io.note)
