@@ -12,10 +12,9 @@ extension LiveObserver {
             let probe = ExternalProbe(
                 connector: self.connector, credentials: access?.credentials, timeout: max(self.adoptionTimeout, .seconds(3)))
             var observed = await probe.observe(spec, cluster.status)
-            if observed.external?.revision == nil, let other = observed.external?.otherClusters.values.min(), let externalTasks
-            {
+            if let externalTasks, let other = await externalTasks.possibleSuccessor(of: observed) {
                 let restored = await probe.observe(spec, cluster.status, as: other)
-                // While hosts are restored one by one, both clusters have members, and at most one has a quorum.
+                // While hosts are restored one by one, both clusters have members. The restored one needs a quorum.
                 if restored.external?.revision != nil, let fingerprint = restored.fingerprint,
                     await externalTasks.isInLineage(fingerprint, of: cluster)
                 {

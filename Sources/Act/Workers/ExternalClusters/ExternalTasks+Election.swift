@@ -138,6 +138,18 @@ extension ExternalTasks {
         return candidate
     }
 
+    /// The ID of another cluster at the endpoints that may have taken the observed one's place; nil if there is none.
+    ///
+    /// A cluster with a quorum is left only for one that `restore-host` has made from it on this host. The hosts that such a
+    /// restore has left out can form the old cluster again, and the controller still knows their endpoints.
+    package func possibleSuccessor(of observed: ObservedCluster) async -> UInt64? {
+        guard let external = observed.external, !external.otherClusters.isEmpty else { return nil }
+        let others: [UInt64] = external.otherClusters.values.sorted()
+        guard external.revision != nil, let clusterID = observed.membership?.clusterID else { return others.first }
+        let noted: [RecordedRestore]? = try? await blocking { RestoreJournal.restores(in: RestoreJournal.files) }
+        return RestoreJournal.successor(of: clusterID, in: others, among: noted ?? [])
+    }
+
     /// Whether another cluster at the endpoints belongs to the lineage of the one whose backups the store has.
     package func isInLineage(_ other: ClusterFingerprint, of cluster: EtcdCluster) async -> Bool {
         guard cluster.spec.backup != nil else { return false }

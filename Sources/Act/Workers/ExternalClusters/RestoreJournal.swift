@@ -11,15 +11,38 @@ package enum RestoreJournal {
 
     package static var files: any BackupFiles { DirectoryFiles(path: self.directory, disk: OwnerPreservingDisk()) }
 
+    /// Oldest first; none if the journal cannot be read, which must not stop the controller. Blocks.
+    static func restores(in journal: any BackupFiles) -> [RecordedRestore] {
+        (try? StoreRecord.read(of: self.name, in: journal))?.restores ?? []
+    }
+
+    /// The restores that have led to a cluster, newest first. A host may be restored several times before a store is told.
+    static func history(of clusterID: String, among noted: [RecordedRestore]) -> [RecordedRestore] {
+        var history: [RecordedRestore] = []
+        var next: String? = clusterID
+        for restore in noted.reversed() where restore.clusterID == next {
+            history.append(restore)
+            next = restore.replacedClusterID
+        }
+        return history
+    }
+
+    /// Which of the other clusters has replaced this one, directly or by several restores; nil if none has.
+    static func successor(of clusterID: UInt64, in others: [UInt64], among noted: [RecordedRestore]) -> UInt64? {
+        let replaced = String(clusterID, radix: 16)
+        return others.first { other in
+            self.history(of: String(other, radix: 16), among: noted).contains { $0.replacedClusterID == replaced }
+        }
+    }
+
     /// Records the restore that has produced a cluster, if the store was unavailable then. The election does the rest, as after
-    /// any restore: the cluster becomes the store's current one once no writer serves the one that it has replaced. Blocks.
+    /// any restore. Blocks.
     /// - Parameter key: The name of the store's record.
     /// - Returns: False if the store names no cluster, as the mount point of a missing volume does. Call it again then.
     static func report(
         _ cluster: ClusterFingerprint, from journal: any BackupFiles, of key: String, to store: any BackupFiles
     ) throws(BackupError) -> Bool {
-        // An unreadable journal must not stop the election.
-        let noted = (try? StoreRecord.read(of: self.name, in: journal))?.restores ?? []
+        let noted = self.restores(in: journal)
         guard noted.contains(where: { $0.clusterID == cluster.clusterID }) else { return true }
         let record = try StoreRecord.read(of: key, in: store)
         guard let restore = self.unrecordedRestore(to: cluster, among: noted, record) else { return record.current != nil }
@@ -33,14 +56,11 @@ package enum RestoreJournal {
         to cluster: ClusterFingerprint, among noted: [RecordedRestore], _ record: StoreRecord
     ) -> RecordedRestore? {
         let id = cluster.clusterID
-        guard var restore = noted.last(where: { $0.clusterID == id }), let current = record.current?.clusterID,
+        let history = self.history(of: id, among: noted)
+        guard var restore = history.first, let current = record.current?.clusterID,
             record.standing(of: cluster) == .copy, !record.restores.contains(where: { $0.clusterID == id })
         else { return nil }
-        // The host may have been restored several times meanwhile.
-        var ancestors = [restore.replacedClusterID]
-        for earlier in noted.reversed() where earlier.clusterID == ancestors[ancestors.count - 1] {
-            ancestors.append(earlier.replacedClusterID)
-        }
+        let ancestors: [String] = history.compactMap(\.replacedClusterID)
         guard ancestors.contains(current), record.pendingRestore.map({ ancestors.contains($0.clusterID) }) ?? true else {
             return nil
         }

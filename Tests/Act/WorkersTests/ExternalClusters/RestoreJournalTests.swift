@@ -59,4 +59,13 @@ struct RestoreJournalTests {
         let written = try mountPoint.list("")
         #expect(!isReported && written.isEmpty)
     }
+
+    @Test("A serving cluster is left only for one that this host's restores have made from it")
+    func successor() {
+        let noted = [Self.restore("b1", replacing: "a1"), Self.restore("c1", replacing: "b1")]
+        #expect(RestoreJournal.successor(of: 0xa1, in: [0x11, 0xc1], among: noted) == 0xc1)
+        #expect(RestoreJournal.successor(of: 0xc1, in: [0xa1, 0xb1], among: noted) == nil)
+        #expect(RestoreJournal.successor(of: 0xd1, in: [0xc1], among: noted) == nil)
+        #expect(RestoreJournal.successor(of: 0xa1, in: [0xc1], among: []) == nil)
+    }
 }
