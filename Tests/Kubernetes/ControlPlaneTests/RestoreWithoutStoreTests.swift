@@ -40,15 +40,15 @@ struct RestoreWithoutStoreTests {
         #expect(model.output.contains("sudo quorate restore-host --cluster-id \(id) --approve"))
         #expect(model.output.contains("Warning: the backups are not used (it did not respond), even if an earlier preview"))
         let noted = try #require(try model.journal.read().restores.last)
-        #expect(noted.clusterID == id && noted.replacedClusterID == RestoreModel.original && !noted.replacesRunningCluster)
+        #expect(noted.clusterID == id && noted.replacedClusterID == RestoreModel.original && noted.replacesRunningCluster)
 
         model.now = model.now + .seconds(7200)
         try model.restore { $0.members = ["cp-1"] }
         #expect(model.data == id && model.output.contains("has been restored to cluster \(id) already"))
         #expect(try StoreRecord.read(of: "cp", in: self.files).restores.isEmpty)
 
+        // It does not matter whether the old cluster's writer is back.
         model.store = try #require(model.destination)
-        model.tick = {}
         try model.restore { $0.members = ["cp-1"] }
         let restores = try StoreRecord.read(of: "cp", in: self.files).restores
         #expect(model.data == id && restores == [noted])

@@ -322,7 +322,7 @@ extension HostRestore {
         if self.source.store.outage != nil, let destination, destination.path == self.source.store.path {
             return [
                 "Nothing is backed up until \(destination.path) is back. Then quorate.service on this host records the restore "
-                    + "there, and backups resume, unless the old cluster serves again.",
+                    + "there, and backs up this cluster, even if the old one serves again.",
                 "If the service is not running then, run this. It changes no data:",
                 "  sudo quorate restore-host --cluster-id \(clusterID) --approve", self.rollbackNotice,
             ]
@@ -414,7 +414,9 @@ extension HostRestore {
         }
         try host.start()
         var restore = RecordedRestore(clusterID: id, replacedClusterID: nil, host: self.io.hostName, time: self.io.now)
+        var isAuthorized = false
         if let noted = situation.restore, !record.restores.contains(where: { $0.clusterID == id }) {
+            isAuthorized = noted.replacesRunningCluster && noted.replacedClusterID == record.current?.clusterID
             // With its members, the hosts that it has left out can be told what to do.
             restore = noted
             restore.replacedClusterID = nil
@@ -427,7 +429,9 @@ extension HostRestore {
                     .unsafe,
                     "\(situation.lineage.store.path) belongs to another cluster. To take it over, add --allow-other-cluster")
             }
-            restore.replacesRunningCluster = try self.authorizeReplacement(by: InitialCluster(""), situation)
+            if !isAuthorized {
+                restore.replacesRunningCluster = try self.authorizeReplacement(by: InitialCluster(""), situation)
+            }
         }
         self.io.print(self.backupsNotice(id, recordFailure: try self.record(restore, in: situation.lineage)))
         if let pending = record.pendingRestore, pending.clusterID == id, InitialCluster(pending.members).names.count > 1 {

@@ -186,6 +186,8 @@ extension HostRestore {
     func authorizeReplacement(by members: InitialCluster, _ situation: Situation) throws(CommandError) -> Bool {
         let (record, live) = (situation.lineage.record, situation.live)
         if self.options.replacesRunningCluster { return true }
+        // The lost hosts may return together with the store, while only the survivor has its writes.
+        if situation.lineage.store.outage != nil { return true }
         guard !situation.lineage.isFallback else { return false }
         if let current = record.current, live.hasQuorum, live.fingerprint?.matches(current) == true { return true }
         if let pending = record.pendingRestore, pending.clusterID == situation.clusterID, pending.replacesRunningCluster {

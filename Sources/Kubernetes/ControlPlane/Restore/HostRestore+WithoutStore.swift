@@ -36,7 +36,7 @@ extension HostRestore {
             "whether \(situation.lineage.store.path) has later writes than this member. If so, they are kept there",
             "whether this member's data is of the cluster that the store has the backups of",
             "whether the cluster runs, or has been restored, on hosts that this one cannot reach or does not know. Make sure "
-                + "that etcd stays off on all other hosts",
+                + "that etcd stays off on all other hosts: this host takes the backups over even if the old cluster runs",
         ]
     }
 }

@@ -21,12 +21,15 @@ struct RestoreJournalTests {
         return restore
     }
 
-    @Test("The last of several restores replaces the store's cluster, but not while that is running")
-    func recorded() {
-        let noted = [Self.restore("b1", replacing: "a1", .abandoned), Self.restore("c1", replacing: "b1")]
+    @Test("The last of several restores replaces the store's cluster, on its own terms", arguments: [false, true])
+    func recorded(replacesRunningCluster: Bool) {
+        var noted = [Self.restore("b1", replacing: "a1", .abandoned), Self.restore("c1", replacing: "b1")]
+        noted[1].replacesRunningCluster = replacesRunningCluster
+        var expected = noted[1]
+        expected.replacedClusterID = "a1"
         let record = StoreRecord(current: Self.cluster("a1"))
         let restore = RestoreJournal.unrecordedRestore(to: Self.cluster("c1"), among: noted, record)
-        #expect(restore == Self.restore("c1", replacing: "a1") && restore?.replacesRunningCluster == false)
+        #expect(restore == expected)
     }
 
     @Test("A store is not told if it has gone on without this host, has abandoned the restore, or is another cluster's")
