@@ -214,7 +214,12 @@ struct HostRestoreTests {
         #expect(try model.data == id && self.restores().map(\.clusterID) == [id])
         #expect(model.output.contains("has been restored to cluster \(id) already"))
 
-        try model.restore { ($0.members, $0.beginsNewRestore) = (["cp-1"], true) }
+        // The store has no backup of the writes since.
+        let error = #expect(throws: CommandError.self) {
+            try model.restore { ($0.members, $0.beginsNewRestore) = (["cp-1"], true) }
+        }
+        #expect(error?.message.contains("has no backup of it yet") == true && model.data == id)
+        try model.restore { ($0.members, $0.beginsNewRestore, $0.selection.recovery.timeline) = (["cp-1"], true, "f1") }
         #expect(model.data != id)
     }
 

@@ -145,4 +145,15 @@ struct RestoreWithoutStoreTests {
         #expect(error?.message.contains("etcd has quorum on cp-2") == true)
         #expect(model.data == RestoreModel.original && !model.wasStopped)
     }
+
+    @Test("--new-restore on a serving survivor is refused at once, with the reason")
+    func newRestore() throws {
+        let model = self.model
+        try model.restore { $0.members = ["cp-1"] }
+        let id = model.data
+        let error = #expect(throws: CommandError.self) {
+            try model.restore { ($0.members, $0.beginsNewRestore) = (["cp-1"], true) }
+        }
+        #expect(error?.message.contains("cannot be checked for a backup of it") == true && model.data == id)
+    }
 }

@@ -70,7 +70,7 @@ extension HostRestore {
         switch try self.role(in: situation) {
         case .alreadyRestored(let id): return .alreadyRestored(situation, clusterID: id)
         case .join(let recorded, let id): (selection, joined) = (recorded, id)
-        case .begin: break
+        case .begin: try self.requireBackedUpWrites(situation)
         }
         let expiries = try self.checkCertificates(of: host)
         let (members, excluded) = try self.chooseMembers(pinned: selection.initialCluster, situation)
@@ -189,8 +189,7 @@ extension HostRestore {
         {
             guard restore.state == .pending, InitialCluster(restore.members).names.count > 1 else { return 0 }
             // It may never have had a quorum. Without a write of its own, the backups are later.
-            let start = ["revision", "bump"].compactMap { restore.parameters[$0] }.compactMap { Int64($0) }
-            return start.reduce(1, &+)
+            return restore.firstOwnRevision
         }
         return self.source.lastRevision(continuedBy: situation.host.name, of: clusterID)
     }

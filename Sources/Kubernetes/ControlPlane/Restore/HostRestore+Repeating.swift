@@ -64,7 +64,24 @@ extension HostRestore {
         return isRecent && (!isAlone || isPending && !wasJoined)
     }
 
+    /// Refuses a `--new-restore` to the latest point while a restored cluster serves, and its backups have not begun. The
+    /// latest backup is then from before the restore.
+    func requireBackedUpWrites(_ situation: Situation) throws(CommandError) {
+        guard self.options.beginsNewRestore, self.options.namesNoPoint, !self.options.allowsOtherCluster,
+            situation.live.hasQuorum, let restore = situation.restore, self.source.timeline(of: restore.clusterID) == nil
+        else { return }
+        let store = self.source.store
+        guard store.outage != nil || situation.live.revision >= restore.firstOwnRevision else { return }
+        let lack = store.outage == nil ? "has no backup of it yet" : "cannot be checked for a backup of it"
+        throw CommandError(
+            .unsafe,
+            "the restored cluster \(restore.clusterID) serves, and \(store.path) \(lack), so a new restore could lose every "
+                + "write since the last one. Nothing was changed. Its backups begin once quorate.service runs and reaches the "
+                + "store. To discard those writes, name the point to go back to, with --to-time, --to-revision or --timeline")
+    }
+
     static func alreadyRestored(to clusterID: String) -> String {
-        "This host has been restored to cluster \(clusterID) already. To restore it again, use --new-restore."
+        "This host has been restored to cluster \(clusterID) already. To discard its data and go back to the backups, which "
+            + "can lack its last writes, use --new-restore."
     }
 }

@@ -123,6 +123,12 @@ extension RecordedRestore {
     /// Whether it was meant to keep every write.
     var isToLatest: Bool { self.target == RestoreTarget.latest.description }
 
+    /// The revision of the restored cluster's first write.
+    var firstOwnRevision: Int64 {
+        let start = ["revision", "bump"].compactMap { self.parameters[$0] }.compactMap { Int64($0) }
+        return start.reduce(1, &+)
+    }
+
     /// `cp-1 began a restore at 2027-01-02T03:04:05Z (target: revision 418)`
     var summary: String { "\(self.host) began a restore\(self.time.map { " at \($0)" } ?? "") (target: \(self.target))" }
 }
