@@ -35,6 +35,8 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
     /// The IDs of the clusters that have no quorum.
     var withoutQuorum: Set<String> = []
     var liveRevision: Int64 = 0
+    /// The highest revision that the host's controller has seen in the original cluster.
+    var seenRevision: Int64?
     var voters = RestoreModel.members
     var unstartedPeerURLs: [String] = []
     /// Runs before the control plane is stopped.
@@ -143,6 +145,10 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
         var result = SecretDecryption(configuration: configuration)
         for (key, value) in self.values { result.add(key: Array(key.utf8), value: value) }
         return result
+    }
+
+    func highestSeenRevision(of clusterID: String, named name: String) -> Int64? {
+        clusterID == Self.original ? self.seenRevision : nil
     }
 
     func isAPIServerReady(at url: String) -> Bool { true }

@@ -156,4 +156,15 @@ struct RestoreWithoutStoreTests {
         }
         #expect(error?.message.contains("cannot be checked for a backup of it") == true && model.data == id)
     }
+
+    @Test("A preview names the revisions that the controller has seen, and the member lacks", arguments: [false, true])
+    func knownGap(isBehind: Bool) throws {
+        let model = self.model
+        // The model's latest revision is the time.
+        let own = model.now.seconds
+        model.seenRevision = isBehind ? own + 60 : own
+        #expect(throws: CommandError.self) { try model.restore { ($0.members, $0.isApproved) = (["cp-1"], false) } }
+        #expect(model.output.contains("lacks at least revisions") == isBehind)
+        #expect(model.output.contains("revisions \(own + 1) to \(own + 60)") == isBehind)
+    }
 }

@@ -23,6 +23,13 @@ extension HostRestore {
                 "the backups are not used (\(outage)), even if an earlier preview used them. This member's own data ends at "
                     + "revision \(data.revision), and may be older than they are")
         }
+        if let id = situation.clusterID, let seen = self.io.highestSeenRevision(of: id, named: self.source.store.cluster),
+            seen > data.revision
+        {
+            warnings.append(
+                "this member lacks at least revisions \(data.revision + 1) to \(seen), which this host's controller has seen "
+                    + "in the cluster. Only another member or the backups can have them")
+        }
         if let restore = situation.restore, !restore.isToLatest, self.source.timeline(of: restore.clusterID) == nil {
             warnings.append("this member's data was rolled back when \(restore.summary), and stays so")
         }

@@ -10,6 +10,10 @@ package protocol HostRestoreIO {
     var journal: LineageStore { get }
     /// Asks the member at these comma-separated client URLs, and through it the others.
     func observe(_ endpoints: String) -> LiveCluster
+    /// The highest revision that this host's controller has seen in an etcd cluster; nil if it does not respond, or follows
+    /// another one.
+    /// - Parameter name: Of the `EtcdCluster`.
+    func highestSeenRevision(of clusterID: String, named name: String) -> Int64?
     func isAPIServerReady(at url: String) -> Bool
     /// The cluster ID in the WAL of a `member` directory.
     func clusterID(of member: String) -> String?

@@ -64,6 +64,30 @@ struct LocalRestoreIO: HostRestoreIO {
         return live
     }
 
+    /// The response to a request that may outlast the wait for it.
+    private final class SeenRevision: Sendable {
+        let value = Mutex<Int64?>(nil)
+    }
+
+    func highestSeenRevision(of clusterID: String, named name: String) -> Int64? {
+        let seen = SeenRevision()
+        _ = Self.wait { () async -> Bool in
+            await within(.seconds(2), SystemClock()) {
+                guard let cluster = try? await Self.cluster(named: name), cluster.status.clusterID == clusterID else { return }
+                let revision = cluster.status.revision
+                seen.value.withLock { $0 = revision }
+            }
+            return true
+        }
+        return seen.value.withLock { $0 }
+    }
+
+    private static func cluster(named name: String) async throws -> EtcdCluster {
+        try await ControllerClient.with(try ServerAddress(ProtectionService.socket)) {
+            try await $0.get(EtcdCluster.self, name)
+        }
+    }
+
     func isAPIServerReady(at url: String) -> Bool {
         Self.wait {
             let authority = try LocalHost().read("/etc/kubernetes/pki/ca.crt").map { String(decoding: $0, as: UTF8.self) }
