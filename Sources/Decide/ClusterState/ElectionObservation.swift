@@ -72,6 +72,9 @@ package enum ElectionObservation: Sendable, Hashable {
         package var incompleteRestore: String?
         /// Says that two clusters serve, and which hosts to stop.
         package var secondCluster: String?
+        /// If this host has recovered the cluster from its member's own data: the last revision of that data, by the ID of the
+        /// cluster that it was from.
+        package var recoveredRevisions: [String: Int64] = [:]
         /// Where the writer's backups stand, all hexadecimal.
         package var clusterID: String?
         package var timelineID: String?

@@ -14,6 +14,8 @@ struct ElectionState: Sendable {
     var failure: (message: String, count: Int)?
     /// The ID of the last cluster that was looked up in the ``RestoreJournal``.
     var reportedClusterID: String?
+    /// What the journal says that cluster has of earlier ones: the last revision, by cluster ID.
+    var recoveredRevisions: [String: Int64] = [:]
 }
 
 extension ExternalTasks {
@@ -78,6 +80,7 @@ extension ExternalTasks {
         }
         if var seen = role.election?.lease {
             seen.add(state.election.hosts, on: self.host, isCurrent: role.failure == nil)
+            seen.recoveredRevisions = state.recoveredRevisions
             if seen.quorumElsewhere == nil, state.election.hosts.otherHosts.contains(where: { $0.state == .ready }) {
                 seen.quorumElsewhere = .possible
             }
@@ -94,6 +97,8 @@ extension ExternalTasks {
             let files = try self.stores.files(of: state.store)
             if let cluster = candidate.cluster, candidate.lease.access == .quorum, cluster.clusterID != state.reportedClusterID
             {
+                let noted = RestoreJournal.restores(in: RestoreJournal.files)
+                state.recoveredRevisions = RestoreJournal.recoveredRevisions(of: cluster.clusterID, among: noted)
                 // The step reports a store that fails, and the next one tries again.
                 let key = candidate.lease.owner.cluster
                 let isReported = (try? RestoreJournal.report(cluster, from: RestoreJournal.files, of: key, to: files)) == true

@@ -35,6 +35,18 @@ package enum RestoreJournal {
         }
     }
 
+    /// The last revision that a cluster has of each one before it, by cluster ID, as far back as a member's own data was used.
+    static func recoveredRevisions(of clusterID: String, among noted: [RecordedRestore]) -> [String: Int64] {
+        var revisions: [String: Int64] = [:]
+        for restore in self.history(of: clusterID, among: noted) {
+            guard restore.parameters["snapshot"] == nil, let replaced = restore.replacedClusterID,
+                let text = restore.parameters["revision"], let revision = Int64(text)
+            else { break }
+            revisions[replaced] = revision
+        }
+        return revisions
+    }
+
     /// Records the restore that has produced a cluster, if the store was unavailable then. The election does the rest, as after
     /// any restore. Blocks.
     /// - Parameter key: The name of the store's record.

@@ -71,4 +71,14 @@ struct RestoreJournalTests {
         #expect(RestoreJournal.successor(of: 0xd1, in: [0xc1], among: noted) == nil)
         #expect(RestoreJournal.successor(of: 0xa1, in: [0xc1], among: []) == nil)
     }
+
+    @Test("Revisions can be compared only as far back as a member's own data was used")
+    func recoveredRevisions() {
+        var noted = [Self.restore("b1", replacing: "a1"), Self.restore("c1", replacing: "b1")]
+        noted[0].parameters = ["revision": "8"]
+        noted[1].parameters = ["revision": "1020"]
+        #expect(RestoreJournal.recoveredRevisions(of: "c1", among: noted) == ["a1": 8, "b1": 1020])
+        noted[1].parameters["snapshot"] = "s1"
+        #expect(RestoreJournal.recoveredRevisions(of: "c1", among: noted).isEmpty)
+    }
 }

@@ -17,6 +17,7 @@ struct ExternalPlay {
     var raftTerm: UInt64 = 3
     var timelineEnd: TimelineEnd?
     var users: UserFingerprint?
+    var election: ElectionObservation?
     var snapshots: [SnapshotManifest] = []
     var events: [String] = []
     private var memory = ClusterMemory()
@@ -42,6 +43,7 @@ struct ExternalPlay {
         observed.external = ExternalObservation()
         observed.external?.revision = self.revision
         observed.external?.users = self.users
+        observed.external?.election = self.election
         observed.alarms = []
         observed.membership = ObservedMembership(clusterID: self.clusterID, members: [Member(id: 1, name: "m1")])
         let status = StatusResponse(
@@ -142,6 +144,20 @@ struct RollbackTests {
         play.loseStatus()
         play.run()
         #expect(play.timelines == [earlier, play.cluster.status.timelineID] && play.isRaised)
+    }
+
+    @Test("The notice names the revisions that the backups have beyond a survivor's own data", arguments: [false, true])
+    func knownLoss(isBehind: Bool) {
+        var play = ExternalPlay()
+        let earlier = play.cluster.status.timelineID ?? ""
+        var lease = ElectionObservation.Lease(BackupWriter(uid: "0f3d", term: 0, host: "m1", isPassive: false))
+        lease.recoveredRevisions = ["7": isBehind ? 840 : 900]
+        play.election = .elected(lease)
+        play.clusterID = 8
+        play.run()
+        let message = play.cluster.status.conditions[.rollbackDetected]?.message ?? ""
+        #expect(play.isRaised && message.contains("It lacks") == isBehind)
+        #expect(message.contains("revisions 841 to 900 of timeline \(earlier).") == isBehind)
     }
 
     @Test("The command for the latest point asks for a timeline until the rollback is accepted")

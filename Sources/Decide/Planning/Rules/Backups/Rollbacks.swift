@@ -69,6 +69,21 @@ extension RuleContext {
         labels.acceptedRollbackID = rollback?.isAccepted == true || self.hasUnrecordedAcceptance ? rollback?.id : nil
     }
 
+    /// A sentence, after a space, for each abandoned timeline that goes on beyond the data that a survivor was recovered from.
+    private func knownLosses(in rollback: Rollback) -> String {
+        let recovered: [String: Int64] = self.input.observed.external?.election?.lease?.recoveredRevisions ?? [:]
+        let snapshots: [SnapshotManifest] = self.input.observed.snapshots?.snapshots ?? []
+        var sentences = ""
+        for id in rollback.abandonedTimelines {
+            guard let clusterID = snapshots.last(where: { $0.labels.clusterID == id })?.labels.externalClusterID,
+                let kept = recovered[clusterID], let timeline = self.catalog[id]
+            else { continue }
+            let last = Int64(clamping: timeline.lastKnownEntry)
+            if last > kept { sentences += " It lacks at least revisions \(kept + 1) to \(last) of timeline \(id)." }
+        }
+        return sentences
+    }
+
     /// What happened and what the user can do; nil if no backups are held.
     var rollbackNotice: String? {
         guard self.spec.backup != nil, let external = self.spec.external, let rollback = self.unacceptedRollback,
@@ -78,8 +93,9 @@ extension RuleContext {
         let restore = timelines.isEmpty ? "" : " To restore them, use \(external.restoreProgram) with \(timelines)."
         let place = self.status.backup.writer.flatMap { $0.isPassive && !$0.host.isEmpty ? " on \($0.host)" : nil } ?? ""
         let command = ", or run\(place): quorate backups \(self.name) --accept-rollback \(rollback.id)"
-        return "The cluster was restored or replaced, and may lack data that its earlier backups have. Retention keeps "
-            + "them.\(restore) To let them expire, set the annotation \(RollbackAcceptance.annotation) to \"\(rollback.id)\""
-            + (self.cluster.isOperatedWithKubectl ? "." : command)
+        let losses = self.knownLosses(in: rollback)
+        return "The cluster was restored or replaced, and may lack data that its earlier backups have.\(losses) "
+            + "Retention keeps them.\(restore) To let them expire, set the annotation "
+            + "\(RollbackAcceptance.annotation) to \"\(rollback.id)\"" + (self.cluster.isOperatedWithKubectl ? "." : command)
     }
 }
