@@ -66,9 +66,7 @@ private struct ObjectWork: Sendable {
         let definitions = self.request.namesCustomResource ? try await live.definitions() : []
 
         var files = HistoryInput()
-        files.cancellation = self.cancellation
         files.decryption = encryption?.history
-        files.replicaDirectory = self.sources.replicaDirectory
         var isArchived = false
         if try await !self.isInClusterHistory(live, definitions) {
             if let revision = self.request.revision ?? self.request.firstRevision,
@@ -82,7 +80,8 @@ private struct ObjectWork: Sendable {
             if isArchived { files.recentKeyLists = await self.sources.recentKeyLists(members) }
             // A revision does not say which timeline it means.
             let isByTime = self.request.revision == nil && self.request.firstRevision == nil && record == nil
-            files.backups = try await self.sources.backups(members, includesEarlierTimelines: isByTime)
+            let backups: BackupSource? = try await self.sources.backups(members, includesEarlierTimelines: isByTime)
+            if let backups { files.sources = [.backups(backups)] }
         } else if let events = try await self.getFromCluster(live, definitions, members) {
             return events.forEach(self.emit)
         }
@@ -145,6 +144,10 @@ private struct ObjectWork: Sendable {
         return try ObjectHistoryReader.events(showing: stored, as: key, self.request)
     }
 
+    private var context: ReadContext {
+        ReadContext(replicaDirectory: self.sources.replicaDirectory, cancellation: self.cancellation)
+    }
+
     private func reindex(_ files: HistoryInput, _ scratch: String) async throws {
         guard let writer = try self.sources.running.archives.keyListWriter(of: self.sources.running.key) else {
             throw RecoveryError(
@@ -152,7 +155,8 @@ private struct ObjectWork: Sendable {
         }
         let (disk, progress) = (self.sources.backupDisk, self.sources.makeProgressReport())
         let count = try await blocking {
-            let history = try HistoryReader(files, scratch: "\(scratch)/then", disk: disk, progress: progress)
+            let history = try HistoryReader(
+                files, context: self.context, scratch: "\(scratch)/then", disk: disk, progress: progress)
             defer { for note in history.notes { self.emit(.note(text: note)) } }
             return try history.rebuildKeyLists(since: self.request.since, store: writer.write)
         }
@@ -166,7 +170,8 @@ private struct ObjectWork: Sendable {
         let (disk, progress) = (self.sources.backupDisk, self.sources.makeProgressReport())
         return try await blocking {
             let history = try HistoryReader(
-                files, liveSnapshot: snapshot, scratch: "\(scratch)/then", disk: disk, progress: progress)
+                files, context: self.context, liveSnapshot: snapshot, scratch: "\(scratch)/then", disk: disk, progress: progress
+            )
             let reader = ObjectHistoryReader(self.request, history: history, definitions: definitions)
             defer { reader.notes.forEach(self.emit) }
             return try body(reader)

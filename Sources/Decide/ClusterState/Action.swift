@@ -42,7 +42,7 @@ package indirect enum Action: Sendable, Hashable {
     /// Removes the copy that was kept for a restore.
     case discardStagedData
     /// Writes the restored data into a member's data directory, as the only member of a new cluster.
-    case restore(member: String, uri: String?, options: RestoreOptions)
+    case restore(Restoration)
     /// Makes a certificate authority for the cluster.
     /// - Parameter signs: Whether certificates are by it from now on. Else members first learn to trust it.
     case makeAuthority(ends: Timestamp, signs: Bool)
@@ -95,8 +95,9 @@ package indirect enum Action: Sendable, Hashable {
         case .proveSnapshot(let manifest, _, let order):
             "ProveSnapshot \(manifest.name)\(order.copy.map { " in the copy \($0)" } ?? "")"
         case .resolveTarget(let question): "ResolveTarget \(question.key)"
-        case .restore(let member, let uri, let options):
-            "Restore \(member) from \(options.staged == nil ? uri ?? RestoreOptions.leftovers : "the prepared database")"
+        case .restore(let restoration):
+            "Restore \(restoration.member) from "
+                + (restoration.staged == nil ? restoration.snapshot?.uri ?? Restoration.leftovers : "the prepared database")
         case .makeAuthority(_, let signs): signs ? "MakeAuthority" : "MakeAuthority to replace the current CA"
         case .changeAuthority(let id): "ChangeAuthority to \(id)"
         case .issueCertificates(let members, _): "IssueCertificates for \(members.joined(separator: ", "))"
@@ -130,56 +131,6 @@ package struct MemberStart: Sendable, Hashable {
         self.name = name
         self.options = options
         self.engine = engine
-    }
-}
-
-/// What a restore brings back, and as which cluster.
-package struct RestoreOptions: Sendable, Hashable {
-    /// What a restore without a snapshot is made from.
-    package static let leftovers = "the recovered data"
-
-    /// The token of the new cluster.
-    package var token: String
-    /// The hexadecimal SHA-256 that the snapshot's database image must have; unchecked when nil.
-    package var sha256: String?
-    /// The id, hexadecimal, of the cluster that the snapshot is of; empty where that is not known.
-    package var snapshotClusterID = ""
-    /// The highest revision that was seen of the cluster before; 0 for none.
-    package var lastSeen: Int64 = 0
-    /// Whether no acknowledged write is lost, so that the revision is not bumped.
-    package var keepsRevision = false
-    /// Whether the restore must fail rather than do without the WALs of ``lostCluster``, which served until it was stopped.
-    package var keepsAllWrites = false
-    /// The name of the database that was built for the restore; nil if none was. The fields below build it again if it is gone.
-    package var staged: String?
-    /// The revision that the plan promised, and where its parts came from: a sentence each.
-    package var revision: Int64 = 0
-    package var sources: [String] = []
-    /// See ``TargetQuery``.
-    package var from: String?
-    package var recovery = RecoveryOptions()
-    /// The point that is restored. Any but the latest needs the archive of the snapshot's cluster.
-    package var target = RestoreTarget.latest
-    /// Members' places that a restore moved aside, which are all that is brought back; else empty.
-    package var aside: [String] = []
-    /// The lost cluster whose surviving data is restored as well; nil restores the snapshot alone.
-    package var lostCluster: LostCluster?
-
-    package struct LostCluster: Sendable, Hashable {
-        /// Hexadecimal.
-        package var id: String
-        /// Where the data of its members was moved to.
-        package var survivors: [String]
-
-        package init(id: String, survivors: [String]) {
-            self.id = id
-            self.survivors = survivors
-        }
-    }
-
-    package init(token: String, sha256: String?) {
-        self.token = token
-        self.sha256 = sha256
     }
 }
 

@@ -125,7 +125,7 @@ extension Action {
         case .discardStagedData: ActionID(.discardStagedData)
         case .proveSnapshot(let manifest, _, _): ActionID(.proveSnapshot, [manifest.name])
         case .resolveTarget(let question): ActionID(.resolveTarget, [question.asker] + question.identity)
-        case .restore(let member, let uri, _): ActionID(.restore, [member, uri ?? ""])
+        case .restore(let restoration): ActionID(.restore, [restoration.member, restoration.snapshot?.uri ?? ""])
         case .makeAuthority(_, let signs): ActionID(.makeAuthority, [String(signs)])
         case .changeAuthority(let id): ActionID(.changeAuthority, [id])
         case .removeAuthority(let id): ActionID(.removeAuthority, [id])

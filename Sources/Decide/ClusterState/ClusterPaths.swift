@@ -37,7 +37,7 @@ package struct ClusterPaths: Sendable, Hashable {
     package var spool: String { "\(self.backups.isInBucket ? self.backupDirectory : self.privateSpool)/archive" }
     /// Has the spool of a directory store. The spool is plaintext and is appended to, so it stays out of the store.
     package var privateSpool: String { "\(self.cluster.dataDirectory)/.spool" }
-    /// Has the warm replica, if there is one. See `HistoryInput.replicaDirectory`.
+    /// Has the warm replica, if there is one. See `ReadContext.replicaDirectory`.
     package var replicaDirectory: String { self.durableReplica ?? "\(self.cluster.dataDirectory)/.replica" }
     /// On Kubernetes, the replica's directory at a site that is or may become a standby. It is on the operator's PVC, because
     /// the data directory is lost with the pod.

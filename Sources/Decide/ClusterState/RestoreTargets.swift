@@ -96,35 +96,60 @@ package enum TargetResolution: Sendable, Hashable {
     case refused(String)
 }
 
-/// What a restore to a target yields, found by doing it on a copy.
-package struct ResolvedTarget: Sendable, Hashable {
+/// The plan of a restore. A preview shows it, the operation stores it, and the first member's data is made from it.
+package struct ResolvedRestore: Sendable, Hashable {
+    /// What identifies the snapshot that the data begins with.
+    package struct Snapshot: Sendable, Hashable {
+        package var uri: String
+        /// Of its database image, hexadecimal; nil if that is not known.
+        package var sha256: String?
+        package var clusterID: String
+
+        package init(uri: String, sha256: String?, clusterID: String) {
+            self.uri = uri
+            self.sha256 = sha256
+            self.clusterID = clusterID
+        }
+    }
+
     package var revision: Int64
     /// A time by which that revision had been written; nil if no source records one.
     package var writtenBy: Timestamp?
     /// The highest revision that the sources hold or imply. The new cluster continues above it.
     package var highestRevision: Int64 = 0
-    /// The index of the last entry that was restored.
-    package var lastEntry: UInt64 = 0
-    /// The snapshot that it begins with; nil where logs and members' data have everything.
-    package var snapshot: SnapshotManifest?
-    /// The id of the cluster whose backups were used, hexadecimal; empty if that is not known.
-    package var clusterID = ""
+    /// Nil where logs and members' data have everything.
+    package var snapshot: Snapshot?
     /// What the target means: one sentence.
-    package var meaning: String
+    package var meaning = ""
     /// When the revision was current, and what shows that: a sentence each.
     package var timing: [String] = []
     /// Which source has which part, and what is left out: a sentence each.
     package var sources: [String] = []
     /// Backups that are damaged or not used, though the target does not exclude them: a sentence each.
     package var omitted: [String] = []
+    /// The size of the restored database, in bytes.
+    package var sizeBytes: Int64 = 0
+    /// The name under which the restored database is kept; nil for a preview, and for what earlier versions began.
+    package var staged: String?
+
+    package init(revision: Int64) { self.revision = revision }
+}
+
+/// What a restore to a target yields, found by doing it on a copy: the plan, whose properties can be used directly, and the
+/// observations that are needed only until the restore begins.
+@dynamicMemberLookup
+package struct ResolvedTarget: Sendable, Hashable {
+    package var plan: ResolvedRestore
+    /// The manifest of the plan's snapshot.
+    package var snapshot: SnapshotManifest? { didSet { self.plan.snapshot = self.snapshot?.planned } }
+    /// The index of the last entry that was restored.
+    package var lastEntry: UInt64 = 0
+    /// The id of the cluster whose backups were used, hexadecimal; empty if that is not known.
+    package var clusterID = ""
     /// Whether any of it comes from the data of the lost cluster's members.
     package var usesSurvivors = false
     /// Whether authentication is enabled in the restored data.
     package var isAuthEnabled = false
-    /// The size of the restored database, in bytes.
-    package var sizeBytes: Int64 = 0
-    /// The name under which the restored database is kept; nil for a preview.
-    package var staged: String?
     /// The database of a preview; nil if it was not kept.
     @Indirect package var kept: KeptPreview?
     /// Whether the data was continued from the warm replica.
@@ -133,9 +158,21 @@ package struct ResolvedTarget: Sendable, Hashable {
     package var isSnapshotRead = true
 
     package init(revision: Int64, snapshot: SnapshotManifest?, meaning: String) {
-        self.revision = revision
+        self.plan = ResolvedRestore(revision: revision)
+        self.plan.snapshot = snapshot?.planned
+        self.plan.meaning = meaning
         self.snapshot = snapshot
-        self.meaning = meaning
+    }
+
+    package subscript<Value>(dynamicMember keyPath: WritableKeyPath<ResolvedRestore, Value>) -> Value {
+        get { self.plan[keyPath: keyPath] }
+        set { self.plan[keyPath: keyPath] = newValue }
+    }
+}
+
+extension SnapshotManifest {
+    fileprivate var planned: ResolvedRestore.Snapshot {
+        ResolvedRestore.Snapshot(uri: self.uri, sha256: self.sha256, clusterID: self.labels.clusterID)
     }
 }
 

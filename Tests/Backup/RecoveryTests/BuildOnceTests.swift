@@ -20,7 +20,9 @@ struct BuildOnceTests {
         var syncs = 0
     }
 
-    private static func run(_ request: RestoreRequest, on disk: any Disk) throws -> (report: RestoreReport, cost: Cost) {
+    private static func run(
+        _ request: RestoreRequest, _ context: ReadContext = ReadContext(), on disk: any Disk
+    ) throws -> (report: RestoreReport, cost: Cost) {
         let cost = Mutex(Cost())
         let observed = ObservedDisk(disk) { access in
             cost.withLock { cost in
@@ -34,7 +36,8 @@ struct BuildOnceTests {
                 }
             }
         }
-        let report = try Restore.run(request, disk: DecodingDisk(observed, keyring: Keyring(remedy: ""), scratch: "/scratch"))
+        let report = try Restore.run(
+            request, context: context, disk: DecodingDisk(observed, keyring: Keyring(remedy: ""), scratch: "/scratch"))
         return (report, cost.withLock { $0 })
     }
 
@@ -118,9 +121,9 @@ struct BuildOnceTests {
         let targets: [String: RestoreTarget] = ["alone": .revision(15), "time": .time(backups.now + .seconds(-25))]
         var request = RestoreRequest(from: [backups.path], to: "/out", target: targets[source] ?? .latest, bump: .by(0))
         let cold = try Restore.resolve(request, disk: disk)
-        request.base = try Self.keep(.revision(15), from: backups.path, on: disk)
-        request.sources = ["alone": [], "WAL": ["/b/wal"]][source] ?? [backups.path]
-        let (report, cost) = try Self.run(request, on: disk)
+        let context = ReadContext(base: try Self.keep(.revision(15), from: backups.path, on: disk))
+        request.sources = ["alone": [], "WAL": [.path("/b/wal")]][source] ?? request.sources
+        let (report, cost) = try Self.run(request, context, on: disk)
         #expect(report.usesBuiltDatabase && report.revision == cold.revision && report.index == cold.index)
         #expect(cost.snapshotRead == 0 && cost.read < size / 5 && cost.written < size / 10 && cost.syncs == 1, "\(cost)")
         #expect(try Verify.run("/out", disk: disk).hashKV == cold.hashKV)
@@ -136,9 +139,9 @@ struct BuildOnceTests {
         if kind == "foreign" { built.timeline = "def" }
         if kind == "missing" { built.path = "/missing.db" }
         let before = try disk.contents(of: "/kept.db")
-        var request = RestoreRequest(from: [backups.path], to: "/out", target: .revision(5))
-        request.base = built
-        let report = try Restore.run(request, disk: disk)
+        let request = RestoreRequest(from: [backups.path], to: "/out", target: .revision(5))
+        let context = ReadContext(base: built)
+        let report = try Restore.run(request, context: context, disk: disk)
         #expect(!report.usesBuiltDatabase && report.revision == 5)
         #expect(try disk.contents(of: "/kept.db") == before)
     }
@@ -146,9 +149,11 @@ struct BuildOnceTests {
     @Test("A built database is put back if the WAL ends before the target")
     func putBack() throws {
         let made = try Fabricated(seed: 1, steps: 30, applied: 0)
-        var request = RestoreRequest(from: [made.path], to: "/out", target: .revision(1000))
-        request.base = try Self.keep(.revision(3), from: made.path, on: made.disk)
-        #expect(#expect(throws: RecoveryError.self) { try Restore.run(request, disk: made.disk) }?.code == .unreachable)
+        let request = RestoreRequest(from: [made.path], to: "/out", target: .revision(1000))
+        let context = ReadContext(base: try Self.keep(.revision(3), from: made.path, on: made.disk))
+        #expect(
+            #expect(throws: RecoveryError.self) { try Restore.run(request, context: context, disk: made.disk) }?.code
+                == .unreachable)
         #expect(try Verify.run("/kept.db", disk: made.disk).isSound)
     }
 
@@ -156,10 +161,10 @@ struct BuildOnceTests {
     func crash() throws {
         for operations in 0..<1000 {
             let made = try Fabricated(seed: 1, steps: 30, applied: 0)
-            var request = RestoreRequest(from: [made.path], to: "/out")
-            request.base = try Self.keep(.revision(3), from: made.path, on: made.disk)
+            let request = RestoreRequest(from: [made.path], to: "/out")
+            let context = ReadContext(base: try Self.keep(.revision(3), from: made.path, on: made.disk))
             made.disk.stop(after: made.disk.operationCount + operations)
-            let isDone = (try? Restore.run(request, disk: made.disk)) != nil
+            let isDone = (try? Restore.run(request, context: context, disk: made.disk)) != nil
             for state in made.disk.crashStates() {
                 for path in ["/kept.db", "/out"] where try state.disk.stat(path) != nil {
                     #expect(try Verify.run(path, disk: state.disk).isSound, "\(path) after \(operations), \(state.kind)")

@@ -163,7 +163,7 @@ struct CatalogTests {
             let point = try #require(history.points.last)
             let target: RestoreTarget = [.time(point.time), .revision(point.revision), .latest][round % 3]
             var request = RestoreRequest(from: [], to: "/interleaved-\(round)", target: target)
-            request.backups = try history.liveSource()
+            request.sources.append(.backups(try history.liveSource()))
             let (removes, context) = (round >= 3, "seed \(seed), round \(round)")
             var (reads, archivesAt) = (0, Int.random(in: 0..<16, using: &random))
             let removesAt = removes ? Int.random(in: 0..<24, using: &random) : -1
@@ -317,7 +317,7 @@ struct CatalogTests {
         (other.name, other.labels.cluster, other.labels.clusterID) = ("other", "other", "1")
         store.snapshots.append(other)
         var request = RestoreRequest(from: [], to: "/out")
-        request.backups = store
+        request.sources.append(.backups(store))
         let error = #expect(throws: RecoveryError.self) { try Restore.resolve(request, disk: copy.disk) }
         #expect(error?.code == .refused && error?.what.contains("c, other") == true)
         request.sourceClusterName = "c"
@@ -347,7 +347,7 @@ struct CatalogTests {
         let parts = store.splitByNamespace(disk: disk)
         #expect(parts.map(\.key) == ["shop/c", "test/c"] && parts.map(\.source.clusterIDs) == [["abc"], ["1"]])
         var request = RestoreRequest(from: [], to: "/out")
-        request.backups = store
+        request.sources.append(.backups(store))
         let error = #expect(throws: RecoveryError.self) { try Restore.resolve(request, disk: disk) }
         #expect(error?.code == .refused && error?.what.hasSuffix("shop/c has abc; test/c has 1") == true)
         request.timeline = "abc"

@@ -17,7 +17,7 @@ struct ConcurrentReaderTests {
             let point = try #require(history.points.last)
             var request = RestoreRequest(
                 from: [], to: "/out-\(round)", target: round % 2 == 0 ? .time(point.time) : .revision(point.revision))
-            request.backups = try history.liveSource()
+            request.sources.append(.backups(try history.liveSource()))
             var readCount = 0
             _ = try Restore.resolve(request, disk: history.liveDisk { _ in readCount += 1 })
             // The first round prunes when the snapshot is opened, the others before any read.

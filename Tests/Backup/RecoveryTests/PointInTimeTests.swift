@@ -59,7 +59,7 @@ private final class ArchivedCluster {
     /// The last entry of a restore to a second; nil if that is refused for its timestamps.
     func restore(to second: Int) throws -> UInt64? {
         var request = RestoreRequest(from: [], to: "/out", target: .time(Self.epoch + .seconds(second)))
-        request.backups = BackupSource(snapshots: [], archiveRoots: ["/store/archive"])
+        request.sources.append(.backups(BackupSource(snapshots: [], archiveRoots: ["/store/archive"])))
         do throws(RecoveryError) { return try Restore.resolve(request, disk: self.disk).index } catch {
             guard error.what.contains("no reliable timestamps") else { throw error }
             return nil

@@ -37,15 +37,14 @@ struct ReplicaHandoverTests {
         self.backups = backups
     }
 
-    private func request(_ target: RestoreTarget, hasSurvivor: Bool, use: ReplicaUse? = nil) -> RestoreRequest {
-        let sources = [self.backups.path] + (hasSurvivor ? [self.backups.logPath] : [])
-        var request = RestoreRequest(from: sources, to: use == nil ? "/cold" : "/warm", target: target)
-        guard let use else { return request }
-        request.replicaDirectory = self.files.directory
-        request.replicaUse = use
-        request.replicaHandover = ReplicaHandover(isLoan: use == .outline)
-        request.replicaHandover?.offer(self.replica)
-        return request
+    private func request(_ target: RestoreTarget, hasSurvivor: Bool) -> RestoreRequest {
+        RestoreRequest(from: [self.backups.path] + (hasSurvivor ? [self.backups.logPath] : []), to: "/out", target: target)
+    }
+
+    private func context(_ use: ReplicaUse) -> ReadContext {
+        let handover = ReplicaHandover(isLoan: use == .outline)
+        handover.offer(self.replica)
+        return ReadContext(replicaDirectory: self.files.directory, replicaUse: use, replicaHandover: handover)
     }
 
     @Test("A preview reports what a cold restore does, copies nothing, and leaves the replica as it was")
@@ -55,12 +54,12 @@ struct ReplicaHandoverTests {
         for hasSurvivor in [false, true] {
             for target in (4...12).map(RestoreTarget.revision) + times + [.latest] {
                 let cold = try Restore.resolve(self.request(target, hasSurvivor: hasSurvivor), disk: self.disk)
-                let request = self.request(target, hasSurvivor: hasSurvivor, use: .outline)
-                let (file, warm) = try Restore.materialize(request, disk: self.disk)
+                let (request, context) = (self.request(target, hasSurvivor: hasSurvivor), self.context(.outline))
+                let (file, warm) = try Restore.materialize(request, context: context, disk: self.disk)
                 #expect(warm.isOutline && file.imageSize < 100_000 && warm.databaseBytes > 400_000, "\(target)")
                 #expect(warm.revision == cold.revision && warm.index == cold.index && warm.term == cold.term, "\(target)")
                 #expect(warm.highestRevision == cold.highestRevision && warm.hasMajority == cold.hasMajority, "\(target)")
-                #expect(request.replicaHandover?.isClosed == true && !self.replica.isClosed)
+                #expect(context.replicaHandover?.isClosed == true && !self.replica.isClosed)
             }
         }
         #expect(try self.disk.bytes(of: self.files.database) == before && self.replica.revision == 8)
@@ -68,17 +67,16 @@ struct ReplicaHandoverTests {
         // Its index of keys and its history have not seen those entries either.
         try self.replica.apply(self.later)
         try self.replica.commit()
-        var copy = self.request(.revision(9), hasSurvivor: false)
-        copy.replicaDirectory = self.files.directory
-        try self.expectSameData(copy, as: self.request(.revision(9), hasSurvivor: false))
+        try self.expectSameData(
+            self.request(.revision(9), hasSurvivor: false), ReadContext(replicaDirectory: self.files.directory))
     }
 
     @Test("Without the follower, a preview copies the replica only for writes that it lacks")
     func previewWithoutFollower() throws {
         for (revision, isOutline) in [(7, true), (11, false)] as [(Int64, Bool)] {
-            var request = self.request(.revision(revision), hasSurvivor: false, use: .outline)
-            request.replicaHandover = nil
-            let report = try Restore.materialize(request, disk: self.disk).report
+            let request = self.request(.revision(revision), hasSurvivor: false)
+            let context = ReadContext(replicaDirectory: self.files.directory, replicaUse: .outline)
+            let report = try Restore.materialize(request, context: context, disk: self.disk).report
             #expect(report.revision == revision && report.usesBuiltDatabase && report.isOutline == isOutline)
         }
     }
@@ -87,24 +85,24 @@ struct ReplicaHandoverTests {
         "A restore takes the replica, and applies the survivors' entries with its index", arguments: [nil, 7, 13] as [Int64?])
     func restore(revision: Int64?) throws {
         let target = revision.map(RestoreTarget.revision) ?? .latest
-        try self.expectSameData(
-            self.request(target, hasSurvivor: true, use: .take), as: self.request(target, hasSurvivor: true))
+        try self.expectSameData(self.request(target, hasSurvivor: true), self.context(.take))
         #expect(!self.files.exists && self.replica.isClosed)
     }
 
     @Test("An approval ends with the preview's last entry, although later ones made no revision")
     func previewedEnd() throws {
         let beforeCompaction = self.later[1].index
-        var request = self.request(.revision(10), hasSurvivor: false, use: .take)
-        request.previewedEnd = PreviewedEnd(timeline: "abc", entry: beforeCompaction)
-        let report = try Restore.materialize(request, disk: self.disk).report
+        let request = self.request(.revision(10), hasSurvivor: false)
+        var context = self.context(.take)
+        context.previewedEnd = PreviewedEnd(timeline: "abc", entry: beforeCompaction)
+        let report = try Restore.materialize(request, context: context, disk: self.disk).report
         #expect(report.usesBuiltDatabase && report.revision == 10)
         #expect(report.index == beforeCompaction && report.compactRevision == 5)
     }
 
-    private func expectSameData(_ request: RestoreRequest, as cold: RestoreRequest) throws {
-        let expected = try Restore.resolve(cold, disk: self.disk)
-        let (file, report) = try Restore.materialize(request, disk: self.disk)
+    private func expectSameData(_ request: RestoreRequest, _ context: ReadContext) throws {
+        let expected = try Restore.resolve(request, disk: self.disk)
+        let (file, report) = try Restore.materialize(request, context: context, disk: self.disk)
         let facts = try DatabaseSurvey.run(file, disk: self.disk)
         try facts.findings.requireNoDamage()
         #expect(report.usesBuiltDatabase && !report.isOutline && report.index == expected.index)

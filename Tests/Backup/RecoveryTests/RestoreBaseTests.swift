@@ -10,6 +10,7 @@ struct RestoreBaseTests {
     private static let (preview, replica, snapshot) = ("/kept.db", "/out.part/replica", "/b/store/s.snapshot")
     private let disk = SimulatedDisk(seed: 1)
     private let request: RestoreRequest
+    private let context: ReadContext
 
     init() async throws {
         let disk = self.disk
@@ -20,19 +21,22 @@ struct RestoreBaseTests {
         for number in 7...10 { try backups.put("k\(number)", bytes: 10) }
         let (file, report) = try Restore.materialize(
             RestoreRequest(from: [backups.path], to: "/preview", target: .revision(4)), disk: disk)
-        var request = RestoreRequest(from: [backups.path], to: "/out", bump: .by(0))
-        request.base = try BuiltDatabase(path: file.path, timeline: report.clusterOfBackups).keep(at: Self.preview, disk: disk)
-        request.replicaDirectory = "/replica"
-        self.request = request
+        self.request = RestoreRequest(from: [backups.path], to: "/out", bump: .by(0))
+        let base = try BuiltDatabase(path: file.path, timeline: report.clusterOfBackups).keep(at: Self.preview, disk: disk)
+        self.context = ReadContext(base: base, replicaDirectory: "/replica")
     }
 
     /// The bases that the plan offers, in order, to a reader that can use only the snapshot.
-    private func offers(failure: RecoveryError? = nil, _ edit: (inout HistoryInput) -> Void = { _ in }) throws -> [String] {
-        var input = self.request.input
-        edit(&input)
-        let search = try #require(try CatalogSearch(input, disk: self.disk, progress: nil))
+    private func offers(
+        failure: RecoveryError? = nil, _ edit: (inout HistoryInput, inout ReadContext) -> Void = { _, _ in }
+    ) throws -> [String] {
+        var (input, context) = (self.request.input, self.context)
+        edit(&input, &context)
+        let search = try #require(try CatalogSearch(input, context: context, disk: self.disk, progress: nil))
         var offers: [String] = []
-        return try search.read(to: .latest, askedFor: .latest, preferring: nil, bases: WarmBases(input, disk: self.disk)) {
+        return try search.read(
+            to: .latest, askedFor: .latest, preferring: nil, bases: WarmBases(input, context, disk: self.disk)
+        ) {
             backups, _ throws(RecoveryError) -> [String]? in
             #expect(backups.snapshotState == (backups.base.isWarm ? .skipped : .hashed))
             switch backups.base {
@@ -49,8 +53,8 @@ struct RestoreBaseTests {
     private func restore(_ target: RestoreTarget = .latest) throws -> String? {
         var request = self.request
         request.target = target
-        let cold = try Restore.resolve(RestoreRequest(from: request.sources, to: "/cold", target: target), disk: self.disk)
-        let report = try Restore.run(request, disk: self.disk)
+        let cold = try Restore.resolve(RestoreRequest(request.input, to: "/cold", target: target), disk: self.disk)
+        let report = try Restore.run(request, context: self.context, disk: self.disk)
         #expect(report.revision == cold.revision && report.index == cold.index)
         #expect(try Verify.run("/out", disk: self.disk).hashKV == cold.hashKV)
         #expect(try self.disk.list("/out") == ["member"] && self.disk.stat("/out.part") == nil)
@@ -66,15 +70,15 @@ struct RestoreBaseTests {
 
     @Test("A base that does not fit the request is never tried")
     func excluded() throws {
-        #expect(try self.offers { $0.base?.timeline = "def" } == ["replica", "snapshot"])
-        #expect(try self.offers { $0.replicaDirectory = "/absent" } == ["preview", "snapshot"])
-        #expect(try self.offers { $0.options.allowsDamagedLog = true } == ["preview", "snapshot"])
-        #expect(try self.offers { $0.overridesRecordedRelease = true } == ["preview", "snapshot"])
+        #expect(try self.offers { $1.base?.timeline = "def" } == ["replica", "snapshot"])
+        #expect(try self.offers { $1.replicaDirectory = "/absent" } == ["preview", "snapshot"])
+        #expect(try self.offers { input, _ in input.options.allowsDamagedLog = true } == ["preview", "snapshot"])
+        #expect(try self.offers { input, _ in input.overridesRecordedRelease = true } == ["preview", "snapshot"])
         var source = try #require(try BackupSource(store: "/b/store", disk: self.disk))
         source.replaysArchive = false
-        let snapshotAlone = try self.offers { input in
+        let snapshotAlone = try self.offers { input, context in
             input = HistoryInput(backups: source)
-            input.replicaDirectory = "/replica"
+            context.base = nil
         }
         #expect(snapshotAlone == ["snapshot"])
     }

@@ -85,7 +85,7 @@ import WALArchive
         let (earlier, later) = (timelines[0].clusterID, timelines[1].clusterID)
         func restore(_ target: RestoreTarget, from timeline: String? = nil) throws -> RestoreReport {
             var request = RestoreRequest(from: [], to: "\(directory.path)/out", target: target)
-            request.backups = source
+            request.sources.append(.backups(source))
             request.timeline = timeline
             return try Restore.resolve(request, disk: reader)
         }
@@ -304,7 +304,7 @@ import WALArchive
             var source = try BackupSource(store: "s3://backups", disk: reader())
             source?.skipsDamagedSnapshots = true
             var request = RestoreRequest(from: [], to: "\(directory.path)/out")
-            request.backups = source
+            if let source { request.sources = [.backups(source)] }
             return try Restore.resolve(request, disk: reader()).revision
         }
         func verify() throws(RecoveryError) -> Int64 {

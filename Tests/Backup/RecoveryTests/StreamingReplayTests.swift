@@ -203,12 +203,11 @@ struct StreamingReplayTests {
         let disk = SimulatedDisk(seed: 1)
         let backups = try await ScriptedBackups(in: "/b", disk: disk, segmentBytes: 1 << 20)
         for _ in 0..<3 { try backups.put("k", bytes: 1 << 20) }
-        var request = RestoreRequest(from: [backups.path], to: "/out")
+        let request = RestoreRequest(from: [backups.path], to: "/out")
         let cancellation = Cancellation()
-        request.cancellation = cancellation
         var replayed: [Int64] = []
         let error = #expect(throws: RecoveryError.self) {
-            try Restore.resolve(request, disk: disk) { progress in
+            try Restore.resolve(request, context: ReadContext(cancellation: cancellation), disk: disk) { progress in
                 guard progress.step == .replaying else { return }
                 replayed.append(progress.done)
                 cancellation.cancel()

@@ -412,7 +412,7 @@ struct SentArchiveTests {
         #expect(rest.contents.segments.map(\.directory) == [here] && rest.unreadableRoots.map(\.code) == [.unavailable])
         // What it lacks may be in the bucket, which may come back.
         var request = RestoreRequest(from: [], to: "/out", target: .revision(7))
-        request.backups = Self.places.backupSource([], current: "abc")
+        request.sources.append(.backups(Self.places.backupSource([], current: "abc")))
         let error = #expect(throws: RecoveryError.self) { try Restore.resolve(request, disk: everywhere) }
         #expect(error?.isStoreAway == true)
     }

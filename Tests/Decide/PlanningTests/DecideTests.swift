@@ -234,9 +234,9 @@ struct DecideTests {
             restore.spec.approved = true
             play.requests.restores = [restore]
             #expect(play.run { $0.actions.last?.name == "Restore" })
-            guard case .restore(_, _, let options)? = play.actions.last else { continue }
-            #expect(options.lostCluster?.id == (isServing ? nil : id))
-            #expect(options.lostCluster?.survivors.count == (isServing ? nil : 3))
+            guard case .restore(let restoration)? = play.actions.last else { continue }
+            #expect(restoration.lostCluster == (isServing ? nil : id))
+            #expect(restoration.movedAside.count == 3)
         }
     }
 

@@ -72,10 +72,10 @@ struct RestoreTargetTests {
 
         play.requests.restores[0].spec.approved = true
         #expect(play.run { $0.isSettled && $0.requests.restores.isEmpty && $0.status.clusterID != old })
-        let done = play.actions.compactMap { action -> (String?, RestoreOptions)? in
-            if case .restore(_, let uri, let options) = action { (uri, options) } else { nil }
+        let done = play.actions.compactMap { action -> Restoration? in
+            if case .restore(let restoration) = action { restoration } else { nil }
         }
-        #expect(done.map(\.0) == [play.model.snapshots[1].uri] && done.map(\.1.target) == [.revision(25)])
+        #expect(done.map(\.plan.snapshot?.uri) == [play.model.snapshots[1].uri] && done.map(\.target) == [.revision(25)])
         #expect(play.model.agreements.last?.revision == 25)
     }
 
@@ -95,7 +95,7 @@ struct RestoreTargetTests {
         #expect(question.target == .revision(20))
         #expect(
             play.actions.contains {
-                if case .restore(_, _, let options) = $0 { options.target == .revision(20) } else { false }
+                if case .restore(let restoration) = $0 { restoration.settledTarget == .revision(20) } else { false }
             })
     }
 

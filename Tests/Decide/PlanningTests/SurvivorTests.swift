@@ -80,11 +80,11 @@ struct SurvivorTests {
         play.requests.restores = [EtcdRestore(metadata: ObjectMeta(name: "r"), spec: EtcdRestoreSpec(clusterRef: "orders"))]
         play.requests.restores[0].spec.approved = true
         for _ in 0..<20 where play.actions.last?.name != "Restore" { play.step() }
-        guard case .restore(_, nil, let options)? = play.actions.last else {
+        guard case .restore(let restoration)? = play.actions.last, restoration.snapshot == nil else {
             Issue.record("nothing is restored: \(play.actionNames), \(play.status.blocked)")
             return
         }
-        #expect(options.lostCluster?.survivors.isEmpty == false)
+        #expect(restoration.lostCluster != nil && !restoration.movedAside.isEmpty)
     }
 
     @Test("Where nothing is left of the members either, that is said")

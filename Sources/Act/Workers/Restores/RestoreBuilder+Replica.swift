@@ -24,8 +24,8 @@ extension RestoreBuilder {
             position.timeline != question.clusterID,
             let cause = question.sourceFailure.map({ "cannot be read (\($0))" }) ?? self.shortfall(of: store, against: position)
         else { return nil }
-        self.handover?.close()
-        let (path, isOutline) = ("\(self.staged.workDirectory).replica", self.replicaUse == .outline)
+        self.context.replicaHandover?.close()
+        let (path, isOutline) = ("\(self.staged.workDirectory).replica", self.context.replicaUse == .outline)
         let copy = try files.copyLatest(to: path, isOutline: isOutline)
         let reached = copy.position
         var resolved = ResolvedTarget(

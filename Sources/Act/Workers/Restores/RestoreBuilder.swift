@@ -12,13 +12,12 @@ struct RestoreBuilder {
     let staged: StagedData
     let disk: any Disk
     let progress: ProgressReport?
-    var cancellation: Cancellation?
-    var handover: ReplicaHandover?
-    var replicaUse = ReplicaUse.copy
+    /// Without a base or a replica, which depend on the query.
+    var context = ReadContext()
 
-    /// A request, and what describes its source if the catalog does not.
+    /// The sources of a query, and what describes them if the catalog does not.
     private struct Sources {
-        var request: RestoreRequest
+        var all: [HistorySource]
         /// A data directory or kine's table that was named.
         var named: String?
         /// What to add to the report if backups next to the named snapshot are left out.
@@ -72,47 +71,28 @@ struct RestoreBuilder {
     /// - Parameter base: Is used instead of a snapshot, if it is on the path to the target.
     func build(_ question: TargetQuery, from base: BuiltDatabase? = nil) throws -> Built {
         if base == nil, let built = try self.buildFromReplicaAlone(question) { return built }
-        let built = try self.build(question, from: base, mayUseReplica: true)
-        guard let hash = question.sourceHash, try self.differs(built, from: hash) else { return built }
-        if built.resolved.usesReplica || base != nil {
-            try self.staged.removeWork()
-            let again = try self.build(question, from: nil, mayUseReplica: false)
-            guard try self.differs(again, from: hash) else { return again }
-        }
-        throw RecoveryError(
-            .damaged, question.from ?? "",
-            "its keys at revision \(hash.revision) differ from those that the source has handed over. Wake the source, take a "
-                + "snapshot, and hibernate it again. If the source is lost, --fenced promotes this data without the comparison")
-    }
-
-    /// False also if it cannot be compared, as the outline of a preview.
-    private func differs(_ built: Built, from hash: MemberHash) throws -> Bool {
-        guard let path = built.database, let found = try KeyHash.ofLiveKeys(path, at: hash.revision, disk: self.disk) else {
-            return false
-        }
-        return found.compactRevision == hash.compactRevision && found.hash != hash.hash
-    }
-
-    private func build(_ question: TargetQuery, from base: BuiltDatabase?, mayUseReplica: Bool) throws -> Built {
         // Taken first, so that a write during the build counts as a change.
         let fingerprints = self.fingerprints(of: question.survivors)
-        var sources = try self.sources(of: question)
-        sources.request.base = base
-        if base == nil, mayUseReplica, sources.isWholeStore {
-            sources.request.replicaDirectory = self.places.replicaDirectory
-            sources.request.replicaUse = self.replicaUse
-            sources.request.previewedEnd = question.previewedEnd
-            sources.request.replicaHandover = self.handover
+        let sources = try self.sources(of: question)
+        var context = self.context
+        context.base = base
+        if base == nil, sources.isWholeStore {
+            context.replicaDirectory = self.places.replicaDirectory
+            context.previewedEnd = question.previewedEnd
         } else {
-            self.handover?.close()
+            context.replicaHandover?.close()
         }
-        sources.request.options = question.options
-        sources.request.sourceReleases = question.releases
-        sources.request.cancellation = self.cancellation
-        let (database, original) = try self.materialize(
-            sources.request, skipping: question.skippableSurvivors, &sources.skipped)
+        var request = RestoreRequest(HistoryInput(sources: sources.all), to: self.staged.workDirectory, target: question.target)
+        request.options = question.options
+        request.sourceReleases = question.releases
+        request.requiresDatabase = question.wasAdopted || sources.named != nil
+        let (database, original) = try Restore.materialize(request, context: context, disk: self.disk, progress: self.progress)
+        {
+            database throws(RecoveryError) in try self.compare(database, withHandoverIn: question)
+        }
+        let skipped = sources.skipped + original.skippedSurvivors
         // The error may pass, and the survivor may have the rest.
-        if let skipped = sources.skipped.first, original.revision < question.plannedRevision ?? 0 {
+        if let skipped = skipped.first, original.revision < question.plannedRevision ?? 0 {
             throw RecoveryError(.disk, skipped.path, skipped.cause)
         }
         let usesReplica = original.usesBuiltDatabase && base == nil
@@ -138,8 +118,19 @@ struct RestoreBuilder {
         resolved.usesReplica = usesReplica
         resolved.isSnapshotRead = !report.usesBuiltDatabase
         let survivors = SurvivorLogs(
-            fingerprints: sources.skipped.isEmpty ? fingerprints : nil, hasMajority: report.hasMajority)
+            fingerprints: skipped.isEmpty ? fingerprints : nil, hasMajority: report.hasMajority)
         return Built(database: report.isOutline ? nil : database.path, resolved: resolved, survivors: survivors)
+    }
+
+    private func compare(_ database: DatabaseFile, withHandoverIn question: TargetQuery) throws(RecoveryError) {
+        guard let hash = question.sourceHash,
+            let found = try KeyHash.ofLiveKeys(database.path, at: hash.revision, disk: self.disk),
+            found.compactRevision == hash.compactRevision, found.hash != hash.hash
+        else { return }
+        throw RecoveryError(
+            .damaged, question.from ?? "",
+            "its keys at revision \(hash.revision) differ from those that the source has handed over. Wake the source, take a "
+                + "snapshot, and hibernate it again. If the source is lost, --fenced promotes this data without the comparison")
     }
 
     /// See ``SurvivorLogs/fingerprints``.
@@ -162,60 +153,31 @@ struct RestoreBuilder {
         return all.sorted()
     }
 
-    /// A member whose database is damaged may still have a sound log, so the restore is tried again with that alone.
-    /// - Parameter skippable: The survivors that are left out if reading them fails.
-    func materialize(
-        _ request: RestoreRequest, skipping skippable: [String], _ skipped: inout [SkippedSurvivor]
-    ) throws(RecoveryError) -> (file: DatabaseFile, report: RestoreReport) {
-        do throws(RecoveryError) {
-            return try Restore.materialize(request, disk: self.disk, progress: self.progress)
-        } catch {
-            if error.code == .disk, let survivor = skippable.first(where: { "\(error.file)/".hasPrefix("\($0)/") }) {
-                var request = request
-                request.sources.removeAll { "\($0)/".hasPrefix("\(survivor)/") }
-                guard !request.sources.isEmpty || request.backups?.snapshots.isEmpty == false else { throw error }
-                skipped.append(SkippedSurvivor(path: survivor, cause: "\(error)"))
-                return try self.materialize(request, skipping: skippable.filter { $0 != survivor }, &skipped)
-            }
-            guard error.code == .damaged, request.backups != nil || request.sources.count > 1,
-                let place = request.sources.firstIndex(where: { error.file.hasPrefix("\($0)/member/snap/") })
-            else { throw error }
-            var request = request
-            request.sources[place] += "/member/wal"
-            var result = try self.materialize(request, skipping: skippable, &skipped)
-            result.report.notes.append("\(error); only that member's WAL is used")
-            return result
-        }
-    }
-
     private func sources(of question: TargetQuery) throws -> Sources {
-        var request = RestoreRequest(from: [], to: self.staged.workDirectory, target: question.target)
-        request.requiresDatabase = question.wasAdopted
         guard question.aside.isEmpty else {
-            request.sources = try self.ofOneCluster(question.aside.map { "\($0)/data" } + question.survivors)
-            return Sources(request: request)
+            let members = try self.ofOneCluster(question.aside.map { "\($0)/data" } + question.survivors)
+            return Sources(all: members.map { .survivor($0, isRequired: true) })
         }
-        if let from = question.from { return try self.sources(named: try SnapshotLocation.parse(from).path, request) }
+        if let from = question.from { return try self.sources(named: try SnapshotLocation.parse(from).path, question.target) }
         var skipped: [SkippedSurvivor] = []
-        request.sources = try self.survivors(
-            question.survivors, of: question.clusterID, skipping: question.skippableSurvivors, &skipped)
+        let isRequired = question.requiresSurvivors
+        let survivors = try self.survivors(question.survivors, of: question.clusterID, areRequired: isRequired, &skipped)
         var backups = self.places.backupSource(question.snapshots, current: question.clusterID)
-        if question.clusterID.isEmpty, let survivor = request.sources.first {
+        if question.clusterID.isEmpty, let survivor = survivors.first {
             backups = self.places.backupSource(question.snapshots, current: LogIdentity.clusterID(ofData: survivor, self.disk))
         }
         backups.results.damagedSnapshots = question.damagedSnapshots
         backups.replaysArchive = question.includesLaterWrites || question.replaysArchive
         // Nobody sees a plan of the restore that creates a cluster from its latest backup.
         backups.skipsDamagedSnapshots = !question.asker.isEmpty || !question.includesLaterWrites || !question.survivors.isEmpty
-        request.backups = backups
         return Sources(
-            request: request,
-            remedy: backups.replaysArchive ? "" : Self.remedy(request, "--to-end (target: {latest: true})"),
+            all: survivors.map { .survivor($0, isRequired: isRequired) } + [.backups(backups)],
+            remedy: backups.replaysArchive ? "" : Self.remedy(question.target, "--to-end (target: {latest: true})"),
             isWholeStore: true, skipped: skipped)
     }
 
-    private static func remedy(_ request: RestoreRequest, _ advice: String) -> String {
-        request.target == .latest ? "; to restore everything that was backed up, use \(advice)" : ""
+    private static func remedy(_ target: RestoreTarget, _ advice: String) -> String {
+        target == .latest ? "; to restore everything that was backed up, use \(advice)" : ""
     }
 
     /// The cluster's backups at a path; nil if that is no backup store.
@@ -226,19 +188,14 @@ struct RestoreBuilder {
         return store
     }
 
-    private func sources(named path: String, _ request: RestoreRequest) throws -> Sources {
-        var request = request
-        if let store = try self.store(at: path) {
-            request.backups = store
-            return Sources(request: request, isWholeStore: true)
-        }
+    private func sources(named path: String, _ target: RestoreTarget) throws -> Sources {
+        if let store = try self.store(at: path) { return Sources(all: [.backups(store)], isWholeStore: true) }
         if let manifest = try SnapshotManifest.beside(path, disk: self.disk) {
             let store = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
             var backups = self.places.backupSource([manifest], current: nil)
             if !backups.archiveRoots.contains("\(store)/archive") { backups.archiveRoots.insert("\(store)/archive", at: 0) }
             backups.replaysArchive = false
-            request.backups = backups
-            return Sources(request: request, remedy: Self.remedy(request, "the whole store, \(store)"))
+            return Sources(all: [.backups(backups)], remedy: Self.remedy(target, "the whole store, \(store)"))
         }
         // What was moved aside is a member's whole directory: its data is in a directory of its own there.
         let isDirectory = try self.disk.stat(path)?.isDirectory == true
@@ -250,13 +207,12 @@ struct RestoreBuilder {
                 "it is the cluster's own data, which a restore moves aside first; after quorum is lost, a restore "
                     + "without a source recovers the members' data")
         }
-        request.sources = [data]
-        request.requiresDatabase = true
+        var sources = Sources(all: [isDirectory ? .survivor(data, isRequired: true) : .path(data)], named: data)
         // Only the archive has the time marks of a member's log.
-        if isDirectory, request.target != .latest, let id = LogIdentity.clusterID(ofData: data, self.disk) {
-            request.backups = self.places.backupSource([], current: id)
+        if isDirectory, target != .latest, let id = LogIdentity.clusterID(ofData: data, self.disk) {
+            sources.all.append(.backups(self.places.backupSource([], current: id)))
         }
-        return Sources(request: request, named: data)
+        return sources
     }
 
     /// What a manifest would say of a source that has none.
@@ -289,9 +245,9 @@ struct RestoreBuilder {
         }
     }
 
-    /// The same, without those of `skippable` that give an I/O error. One whose WAL names no cluster is always left out.
+    /// The same, without those that give an I/O error unless they are required. One whose WAL names no cluster is always left out.
     func survivors(
-        _ directories: [String], of clusterID: String, skipping skippable: [String], _ skipped: inout [SkippedSurvivor]
+        _ directories: [String], of clusterID: String, areRequired: Bool, _ skipped: inout [SkippedSurvivor]
     ) throws -> [String] {
         var found: [String] = []
         for path in directories {
@@ -303,7 +259,7 @@ struct RestoreBuilder {
                     skipped.append(SkippedSurvivor(path: path, cause: "its WAL has no readable header"))
                 }
             } catch {
-                guard skippable.contains(path) else { throw error }
+                if areRequired { throw error }
                 skipped.append(SkippedSurvivor(path: path, cause: "\(error)"))
             }
         }
@@ -322,22 +278,9 @@ struct RestoreBuilder {
     }
 }
 
-/// A surviving member's data directory that a restore leaves out, because it cannot be read.
-struct SkippedSurvivor {
-    var path: String
-    var cause: String
-
-    var note: String {
-        "the data in \(self.path) cannot be read (\(self.cause)), so any writes that reached neither the backups nor another "
-            + "member are left out"
-    }
-}
-
 extension TargetQuery {
     /// An I/O error may pass, so a survivor is left out only if a plan shows that. An approval never restores less than its plan.
-    fileprivate var skippableSurvivors: [String] {
-        self.aside.isEmpty && (!self.stagesData || self.plannedRevision != nil) ? self.survivors : []
-    }
+    fileprivate var requiresSurvivors: Bool { self.stagesData && self.plannedRevision == nil }
 
     /// Where the preview ended, if this approves its revision.
     fileprivate var previewedEnd: PreviewedEnd? {

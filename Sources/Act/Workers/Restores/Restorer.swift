@@ -118,8 +118,7 @@ package struct Restorer: Sendable {
                 if use == .copy { handover.close() }
                 let builder = RestoreBuilder(
                     places: places, staged: staged, disk: disk, progress: ActionProgress.progress(report),
-                    cancellation: cancellation,
-                    handover: handover, replicaUse: use)
+                    context: ReadContext(replicaUse: use, replicaHandover: handover, cancellation: cancellation))
                 if let refusal { return try builder.build(question, despite: refusal) }
                 if let built = try builder.continuePreview(of: question) { return built }
                 // This build needs the space.
@@ -140,26 +139,27 @@ package struct Restorer: Sendable {
     /// Writes the data of the restored cluster's first member: the staged database, as the first state of a new cluster.
     /// - Parameter rootPassword: The one in the spec. The data may have one that this controller has never known.
     package func restore(
-        _ member: String, _ uri: String?, _ options: RestoreOptions, _ places: ClusterPaths, rootPassword: String?,
+        _ restoration: Restoration, _ places: ClusterPaths, rootPassword: String?,
         _ report: @escaping ActionProgress.Report
     ) async throws {
         // The old members are stopped, and this is the data of their successor.
         let disk = self.stores.backupDisk(
             for: places, reserve: .disabled, job: IOJob(.outage), progress: ActionProgress.decoding(report))
-        let origin = DataOrigin(source: uri ?? RestoreOptions.leftovers, token: options.token)
+        let member = restoration.member
+        let origin = DataOrigin(source: restoration.snapshot?.uri ?? Restoration.leftovers, token: restoration.token)
         guard let wish = try await self.runtime.needsData(member, of: places.cluster, from: origin) else { return }
         let (directory, data) = try await blocking { () -> (String, RestoredData) in
             let staged = StagedData(places.cluster, disk: disk)
             try? staged.removeAbandonedWork()
             let builder = RestoreBuilder(places: places, staged: staged, disk: disk, progress: ActionProgress.progress(report))
-            let name = options.staged ?? "rebuilt-\(options.token).db"
+            let name = restoration.staged ?? "rebuilt-\(restoration.token).db"
             let database = InPlaceRestore(staged.location(of: name), disk: disk)
             let data: RestoredData
             do {
-                data = try Self.complete(database, named: name, uri, options, builder)
+                data = try Self.complete(database, named: name, restoration, builder)
                 let only = NewCluster.Member(name: member, peerURLs: [wish.place.peerURL])
                 try database.become(
-                    NewCluster(name: member, members: [only], token: options.token),
+                    NewCluster(name: member, members: [only], token: restoration.token),
                     startingAt: data.startRevision > data.revision ? data.startRevision : nil,
                     release: EtcdLevel(validating: places.cluster.engine.version), rootPassword: rootPassword)
             } catch let error as RecoveryError where error.code != .disk {
@@ -193,28 +193,30 @@ package struct Restorer: Sendable {
     /// fails, the staged database is restored alone: it has everything that the plan promised. That does not hold for a cluster
     /// that served until then, so its restore fails instead.
     private static func complete(
-        _ database: InPlaceRestore, named name: String, _ uri: String?, _ options: RestoreOptions, _ builder: RestoreBuilder
+        _ database: InPlaceRestore, named name: String, _ restoration: Restoration, _ builder: RestoreBuilder
     ) throws -> RestoredData {
         let (staged, record) = (builder.staged, try builder.staged.record(of: name))
         if let result = record.result, try database.exists() { return result }
-        var options = options
+        var restoration = restoration
         var logs = record.survivors
         var notes: [String] = []
         var survivors: [String] = []
-        let lost = options.target == .latest ? options.lostCluster : nil
+        let lost = restoration.target == .latest ? restoration.lostCluster : nil
         if let lost {
             do {
-                let directories = lost.survivors.map { "\($0)/data" }
+                let directories = restoration.movedAside.map { "\($0)/data" }
                 var skipped: [SkippedSurvivor] = []
-                survivors = try builder.survivors(directories, of: lost.id, skipping: directories, &skipped)
-                if options.keepsAllWrites, survivors.isEmpty { throw Self.unreadLastWrites(skipped) }
+                survivors = try builder.survivors(directories, of: lost, areRequired: false, &skipped)
+                if restoration.keepsAllWrites, survivors.isEmpty { throw Self.unreadLastWrites(skipped) }
                 if logs?.matches(builder.fingerprints(of: survivors)) != true { logs = nil }
                 if logs == nil, !survivors.isEmpty, let path = try staged.path(of: name) {
-                    var request = RestoreRequest(from: survivors, to: staged.workDirectory)
-                    request.base = BuiltDatabase(path: path)
-                    let (file, report) = try builder.materialize(request, skipping: survivors, &skipped)
+                    let input = HistoryInput(sources: survivors.map { .survivor($0, isRequired: false) })
+                    let (file, report) = try Restore.materialize(
+                        RestoreRequest(input, to: staged.workDirectory), context: ReadContext(base: BuiltDatabase(path: path)),
+                        disk: builder.disk, progress: builder.progress)
+                    skipped += report.skippedSurvivors
                     let isSuperseded = try database.isSuperseded(by: report)
-                    if options.keepsAllWrites, !isSuperseded {
+                    if restoration.keepsAllWrites, !isSuperseded {
                         try staged.removeWork()
                         throw Self.unreadLastWrites(skipped)
                     }
@@ -224,32 +226,35 @@ package struct Restorer: Sendable {
                     } else {
                         try staged.removeWork()
                     }
-                    options.lastSeen = max(options.lastSeen, report.highestRevision)
+                    restoration.highestRevision = max(restoration.highestRevision, report.highestRevision)
                 }
                 survivors.removeAll { path in skipped.contains { $0.path == path } }
                 notes = skipped.map(\.note)
             } catch {
-                if options.keepsAllWrites { throw error }
+                if restoration.keepsAllWrites { throw error }
                 logs = nil
                 notes = ["the members' data could not be read again after they were stopped: \(error)"]
             }
         }
         if try staged.path(of: name) == nil {
             try staged.removeAll()
-            let built = try Self.rebuild(uri, &options, builder)
+            let built = try Self.rebuild(&restoration, builder)
             try staged.keep(try built.requireDatabase(), as: name, survivors: built.survivors)
             logs = built.survivors
         }
         // Only a majority is certain to have every acknowledged write.
-        if options.keepsAllWrites, logs?.hasMajority != true { throw Self.unreadLastWrites([]) }
-        var result = try database.revisions(lastSeen: options.lastSeen, hasMajority: lost != nil && logs?.hasMajority == true)
-        if planted(.restoreStopsEarly) { result.revision = max(result.revision, options.revision) }
-        if options.keepsRevision { result.startRevision = result.revision }
-        if result.revision > options.revision {
-            notes.append("revisions after \(options.revision) were found in the members' data after they were stopped")
+        if restoration.keepsAllWrites, logs?.hasMajority != true { throw Self.unreadLastWrites([]) }
+        var result = try database.revisions(
+            lastSeen: max(restoration.lastSeen, restoration.highestRevision),
+            hasMajority: lost != nil && logs?.hasMajority == true)
+        if planted(.restoreStopsEarly) { result.revision = max(result.revision, restoration.revision) }
+        if restoration.isLossless { result.startRevision = result.revision }
+        if result.revision > restoration.revision {
+            notes.append("revisions after \(restoration.revision) were found in the members' data after they were stopped")
         }
         // The plan names the members' data by the paths that it had before it was moved aside.
-        result.sources = survivors.map { "\($0): the current location of a surviving member's data" } + options.sources + notes
+        result.sources =
+            survivors.map { "\($0): the current location of a surviving member's data" } + restoration.sources + notes
         try staged.write(StagedData.Record(result: result), of: name)
         return result
     }
@@ -263,30 +268,33 @@ package struct Restorer: Sendable {
 
     /// Builds the database again, where the staged one is gone or an earlier version began the restore.
     private static func rebuild(
-        _ uri: String?, _ options: inout RestoreOptions, _ builder: RestoreBuilder
+        _ restoration: inout Restoration, _ builder: RestoreBuilder
     ) throws -> RestoreBuilder.Built {
         do {
+            let uri = restoration.snapshot?.uri
             let isReplicaAlone = uri == SnapshotLocation(path: builder.places.replicaDirectory).uri
-            var question = try options.question(isReplicaAlone ? nil : uri, builder.disk)
+            var question = try restoration.question(isReplicaAlone ? nil : uri, builder.disk)
             if isReplicaAlone {
                 question.clusterID = ""
                 question.mayUseReplicaAlone = true
                 question.sourceFailure = "as when the promotion was approved"
             }
-            question.plannedRevision = options.revision
+            question.plannedRevision = restoration.revision
             let built = try builder.build(question)
             let resolved = built.resolved
-            if let expected = options.sha256, let found = resolved.snapshot, options.from == nil, found.sha256 != expected {
+            if let expected = restoration.snapshot?.sha256, let found = resolved.snapshot, restoration.from == nil,
+                found.sha256 != expected
+            {
                 throw RecoveryError(
                     .damaged, found.uri, "its image has SHA-256 \(found.sha256), not \(expected) as in the plan")
             }
-            guard resolved.revision >= options.revision else {
+            guard resolved.revision >= restoration.revision else {
                 throw RecoveryError(
                     .unreachable, "",
-                    "the sources now end at revision \(resolved.revision), not at \(options.revision) as planned")
+                    "the sources now end at revision \(resolved.revision), not at \(restoration.revision) as planned")
             }
-            (options.revision, options.sources) = (resolved.revision, resolved.sources + resolved.omitted)
-            options.lastSeen = max(options.lastSeen, resolved.highestRevision)
+            (restoration.revision, restoration.sources) = (resolved.revision, resolved.sources + resolved.omitted)
+            restoration.highestRevision = max(restoration.highestRevision, resolved.highestRevision)
             return built
         } catch let error as RecoveryError where error.code != .disk {
             throw ActionError(action: "Restore", reason: .unrestorable, message: error.description)
@@ -302,24 +310,25 @@ extension TargetQuery {
     }
 }
 
-extension RestoreOptions {
+extension Restoration {
     /// The question that leads to the same data, now that the members' data is moved aside.
     fileprivate func question(_ uri: String?, _ disk: any Disk) throws -> TargetQuery {
-        let clusterID = self.lostCluster?.id ?? self.snapshotClusterID
-        var question = TargetQuery(asker: "", target: self.target, snapshots: [], clusterID: clusterID, from: self.from)
+        let timeline = self.snapshot?.clusterID ?? self.replacedClusterID ?? ""
+        var question = TargetQuery(
+            asker: "", target: self.settledTarget, snapshots: [], clusterID: self.lostCluster ?? timeline, from: self.from)
         question.options = self.recovery
         if let uri, self.from == nil {
             let manifest = try SnapshotManifest.beside(try SnapshotLocation.parse(uri).path, disk: disk)
             if let manifest { question.snapshots = [manifest] } else { question.from = uri }
         }
-        if uri != nil, !self.snapshotClusterID.isEmpty, let from = self.from,
+        if uri != nil, !timeline.isEmpty, let from = self.from,
             try BackupSource.isStore(try SnapshotLocation.parse(from).path, disk: disk)
         {
-            question.options.timeline = self.snapshotClusterID
+            question.options.timeline = timeline
         }
         question.includesLaterWrites = self.lostCluster != nil
-        question.survivors = self.lostCluster?.survivors.map { "\($0)/data" } ?? []
-        question.aside = self.aside
+        if self.lostCluster != nil { question.survivors = self.movedAside.map { "\($0)/data" } }
+        question.aside = self.undone
         return question
     }
 }

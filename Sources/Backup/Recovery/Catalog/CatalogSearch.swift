@@ -12,6 +12,7 @@ final class CatalogSearch {
     let files: [String]
     private let source: BackupSource
     private let input: HistoryInput
+    let context: ReadContext
     private let divergences: [Divergence]
     private var reader: CatalogReader
     /// The paths that the last walk is done with, and why each was of no use if it failed.
@@ -25,9 +26,9 @@ final class CatalogSearch {
     func segments(of timeline: String) -> [SegmentSummary] { self.reader.catalog[timeline]?.ranges.flatMap(\.segments) ?? [] }
 
     /// Nil if the input has no backups, and none of its sources is a backup store.
-    init?(_ input: HistoryInput, disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
+    init?(_ input: HistoryInput, context: ReadContext, disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
         var (backups, others) = (input.backups, [String]())
-        for path in input.sources {
+        for path in input.paths {
             guard let store = try BackupSource(store: path, disk: disk) else {
                 others.append(path)
                 continue
@@ -78,6 +79,7 @@ final class CatalogSearch {
             source.results.damagedSnapshots.merge(self.divergences.distrusted(among: source.snapshots)) { found, _ in found }
         }
         (self.files, self.source, self.input) = (others, source, input)
+        self.context = context
         self.reader = CatalogReader(source, disk: disk, progress: progress)
         self.disk = self.reader.inventory.disk
         guard let timeline = input.options.timeline else { return }
@@ -113,8 +115,8 @@ final class CatalogSearch {
         var bases = bases
         func removeBases(through base: RestoreBase) throws(RecoveryError) {
             bases.remove(through: base)
-            if bases.isEmpty { self.input.replicaHandover?.close() }
-            try self.input.cancellation?.check()
+            if bases.isEmpty { self.context.replicaHandover?.close() }
+            try self.context.cancellation?.check()
         }
         let isByTime = if case .time = target { true } else { false }
         while let path = try self.reader.verifiedPath(
@@ -169,8 +171,8 @@ final class CatalogSearch {
         work: (ChosenBackups, RestoreTarget) throws(RecoveryError) -> Value?
     ) throws(RecoveryError) -> Value {
         // An open replica holds the index of all keys in memory, so it is closed as soon as it cannot be used.
-        if bases.replica == nil { self.input.replicaHandover?.close() }
-        defer { self.input.replicaHandover?.close() }
+        if bases.replica == nil { self.context.replicaHandover?.close() }
+        defer { self.context.replicaHandover?.close() }
         func prepare(_ path: RecoveryPath, from base: RestoreBase, to target: RestoreTarget) -> ChosenBackups {
             var chosen = self.choose(path, to: target, askedFor: asked)
             chosen.base = base

@@ -23,10 +23,10 @@ struct WarmBases {
 
     init() {}
 
-    init(_ input: HistoryInput, disk: any Disk) {
-        self.preview = input.base
+    init(_ input: HistoryInput, _ context: ReadContext, disk: any Disk) {
+        self.preview = context.base
         // A restore that accepts damage returns what the store itself still has, and another release may replay differently.
-        guard let directory = input.replicaDirectory, !input.options.allowsDamagedLog, !input.overridesRecordedRelease else {
+        guard let directory = context.replicaDirectory, !input.options.allowsDamagedLog, !input.overridesRecordedRelease else {
             return
         }
         let files = ReplicaFiles(directory, disk: disk)

@@ -19,7 +19,7 @@ package struct Undeletion: Sendable {
         package var deletedUntil: Int64?
         /// Which backup was named, if one was: an approval is for this one alone.
         package var source = ""
-        /// See ``HistoryInput/replicaDirectory``.
+        /// See ``ReadContext/replicaDirectory``.
         package var replicaDirectory: String?
 
         package init(_ keys: KeyRange, at target: RestoreTarget) {
@@ -121,8 +121,8 @@ package struct Undeletion: Sendable {
         let now = PastState(try .open(snapshot, disk: disk), disk: disk)
         var input = HistoryInput(sources, backups: backups)
         input.toleratesHiddenDeletions = true
-        input.replicaDirectory = question.replicaDirectory
-        let history = try HistoryReader(input, scratch: scratch, disk: disk, progress: progress)
+        let context = ReadContext(replicaDirectory: question.replicaDirectory)
+        let history = try HistoryReader(input, context: context, scratch: scratch, disk: disk, progress: progress)
         // A key that existed at the limit and is missing now was deleted later, also if its tombstone is compacted.
         var survivors: Set<[UInt8]> = []
         if let until = question.deletedUntil, until < now.compactRevision {

@@ -1,7 +1,7 @@
 internal import Synchronization
 
 /// Lets another thread end the replay of a restore, which otherwise blocks until it is complete.
-package final class Cancellation: Sendable, Hashable {
+package final class Cancellation: Sendable {
     private let isCancelled = Atomic(false)
 
     package init() {}
@@ -12,7 +12,4 @@ package final class Cancellation: Sendable, Hashable {
     package func check() throws(RecoveryError) {
         if self.isCancelled.load(ordering: .relaxed) { throw RecoveryError(.disk, "", "the restore was cancelled") }
     }
-
-    package static func == (left: Cancellation, right: Cancellation) -> Bool { left === right }
-    package func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
 }

@@ -57,7 +57,8 @@ struct DeletionSearch {
             try part.writer.begin()
             defer { try? part.writer.abandon() }
             var replay = Replay(database: part.replicaCopy, part: part)
-            if let open = part.input.replicaHandover?.database, open.timeline == backups.path.clusterID, open.lastEntry == head
+            if let open = part.context.replicaHandover?.database, open.timeline == backups.path.clusterID,
+                open.lastEntry == head
             {
                 replay.replica = open
                 replay.isDryRun = true
@@ -177,7 +178,7 @@ private struct LogSearch {
         var interval = ProgressInterval()
         while stream.next <= last, let entry = try stream.nextEntry() {
             if interval.isDue(after: entry.data.count) {
-                try self.part.input.cancellation?.check()
+                try self.part.context.cancellation?.check()
                 let (done, total) = (Int64(clamping: entry.index - index), Int64(clamping: last - index))
                 self.part.progress?(RecoveryProgress(.reading, stream.file, done: done, total: total, unit: .entries))
             }

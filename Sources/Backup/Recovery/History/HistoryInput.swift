@@ -2,12 +2,29 @@ package import Backups
 package import Platform
 package import WALArchive
 
+/// Something that holds a part of a cluster's history.
+package enum HistorySource: Sendable, Hashable {
+    /// A snapshot, database, data directory, WAL, spool or backup store. Its content shows which it is.
+    case path(String)
+    /// Backups that the caller has listed already.
+    case backups(BackupSource)
+    /// The data directory of a member of the cluster that is restored. If its database is beyond repair, its WAL is still used.
+    /// - Parameter isRequired: Otherwise a restore leaves it out after an I/O error; see ``RestoreReport/skippedSurvivors``.
+    case survivor(String, isRequired: Bool)
+
+    /// Nil for listed backups.
+    package var path: String? {
+        switch self {
+        case .path(let path), .survivor(let path, _): path
+        case .backups: nil
+        }
+    }
+}
+
 /// The backups and files that a ``HistoryReader`` reads, and what it accepts of them.
 package struct HistoryInput: Sendable, Hashable {
-    /// Paths of snapshots, databases, data directories, WALs and backup stores, in no particular order.
-    package var sources: [String]
-    /// Backups that the caller has listed already, to be used with the sources.
-    package var backups: BackupSource?
+    /// In no particular order.
+    package var sources: [HistorySource]
     /// The cluster whose backups are meant, if a store among the sources is shared by several.
     package var sourceClusterName: String?
     package var options = RecoveryOptions()
@@ -35,45 +52,22 @@ package struct HistoryInput: Sendable, Hashable {
     package var ignoresKeyLists = false
     /// For questions about Kubernetes objects. A database that is built keeps its values as they are stored.
     package var decryption: ValueDecryption?
-    /// A database to continue instead of a snapshot. With it, there need not be any sources or backups.
-    ///
-    /// The restore is planned as without it, but the snapshot is not read. If the database is beyond the goal, or the planned
-    /// WAL does not continue it, it stays where it is, and the restore starts from its other sources.
-    /// ``RestoreReport/usesBuiltDatabase`` tells which happened. A restore with backups also survives the loss of the database.
-    package var base: BuiltDatabase?
-    /// The directory of a warm replica, which may be absent or in use by any process. If the replica has the target, a copy of
-    /// it takes the place of the snapshot and of the WAL that it has replayed.
-    package var replicaDirectory: String?
-    package var replicaUse = ReplicaUse.copy
-    /// Has the replica's open database, if its follower has offered that to this restore.
-    package var replicaHandover: ReplicaHandover?
-    /// Where the replica ends for a target revision. Entries without a revision, such as a change of users, may have followed.
-    package var previewedEnd: PreviewedEnd?
-    package var cancellation: Cancellation?
 
-    package init(_ sources: [String] = [], backups: BackupSource? = nil) {
-        self.sources = sources
-        self.backups = backups
+    package init(sources: [HistorySource]) { self.sources = sources }
+
+    package init(_ paths: [String] = [], backups: BackupSource? = nil) {
+        self.sources = paths.map { .path($0) } + [backups].compactMap { $0.map { .backups($0) } }
     }
-}
 
-/// The last entry of the state that a preview has shown.
-package struct PreviewedEnd: Sendable, Hashable {
-    let timeline: String
-    let entry: UInt64
+    /// Of all sources but the listed backups.
+    package var paths: [String] { self.sources.compactMap(\.path) }
 
-    package init(timeline: String, entry: UInt64) {
-        self.timeline = timeline
-        self.entry = entry
+    /// The listed backups, merged.
+    package var backups: BackupSource? {
+        var all: BackupSource?
+        for case .backups(let listed) in self.sources {
+            if all == nil { all = listed } else { all?.merge(listed) }
+        }
+        return all
     }
-}
-
-/// How a restore gets its database from the warm replica.
-package enum ReplicaUse: Sendable, Hashable {
-    case copy
-    /// Renames the file, which removes the replica. It is copied if a follower has it open and has not handed it over.
-    case take
-    /// For a preview, which needs only the report. The result is an outline: the database without its keys and leases. Entries
-    /// that the replica lacks are applied in the follower's memory, and discarded. Where that is not possible, it is copied.
-    case outline
 }

@@ -7,18 +7,18 @@ extension HistoryPart {
 
     /// The database of the planned base; nil for a snapshot. A replica is copied or taken, and rewound to the goal.
     func prepareBuiltDatabase(for goal: Replay.Goal) throws(RecoveryError) -> BuiltDatabase? {
-        guard let backups else { return self.input.base }
+        guard let backups else { return self.context.base }
         switch backups.base {
         case .snapshot: return nil
         case .preview(let database): return database
         case .replica(let files, _):
             try self.writer.begin()
-            let handover = self.input.replicaUse == .take ? self.input.replicaHandover : nil
+            let handover = self.context.replicaUse == .take ? self.context.replicaHandover : nil
             let end = self.previewedEntry(along: backups.path)
             let goal = end.map(ReplayGoal.index) ?? goal
             let open = handover?.advance(to: goal, in: self)
             var built = files.database(
-                for: goal, along: backups.path, at: self.replicaCopy, use: self.input.replicaUse, openIn: open)
+                for: goal, along: backups.path, at: self.replicaCopy, use: self.context.replicaUse, openIn: open)
             if built?.matchesFollower != true { handover?.close() }
             if let end, let path = built?.path, try DatabaseSummary.open(path, disk: self.disk).index == end {
                 built?.endsBeforeNextRevision = true
@@ -29,7 +29,7 @@ extension HistoryPart {
 
     /// Nil unless a path can end where the preview did. Each entry of an external cluster is a revision anyway.
     private func previewedEntry(along path: RecoveryPath) -> UInt64? {
-        guard let end = self.input.previewedEnd, end.timeline == path.clusterID, !self.evidence.hasRevisionRecords,
+        guard let end = self.context.previewedEnd, end.timeline == path.clusterID, !self.evidence.hasRevisionRecords,
             end.entry >= path.snapshot?.lastEntry ?? 0
         else { return nil }
         return end.entry

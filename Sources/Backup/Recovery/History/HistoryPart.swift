@@ -6,6 +6,7 @@ internal import Platform
 /// A part of a history, opened for replay: the files of one ``RecoveryPath``, members' files, or both.
 struct HistoryPart {
     var input: HistoryInput
+    var context: ReadContext
     let backups: ChosenBackups?
     var evidence: RestoreEvidence
     /// The WAL that Raft would choose among them; nil if there is none.
@@ -16,19 +17,20 @@ struct HistoryPart {
     let progress: ProgressReport?
 
     init(
-        _ input: HistoryInput, backups: ChosenBackups?, scratch: String, disk: any Disk, progress: ProgressReport?
+        _ input: HistoryInput, context: ReadContext = ReadContext(), backups: ChosenBackups?, scratch: String, disk: any Disk,
+        progress: ProgressReport?
     ) throws(RecoveryError) {
         var input = input
-        if let backups { input.sources = backups.files }
         if let release = backups?.path.snapshot?.labels.etcdVersion, !input.overridesRecordedRelease {
             input.sourceReleases.append(release)
         }
         let writer = try DataDirectoryWriter(scratch, disk: disk)
         let summary = try DatabaseSummary.ofSnapshot(in: backups, writer: writer, disk: disk)
         let evidence = try RestoreEvidence(
-            input.sources, backups: backups?.path, summary: summary, from: backups?.base.firstNeededEntry ?? 0,
+            backups?.files ?? input.paths, backups: backups?.path, summary: summary, from: backups?.base.firstNeededEntry ?? 0,
             acceptsTruncated: input.allowsDamagedDatabase, disk: disk, progress: progress)
         self.writer = writer
+        self.context = context
         (self.input, self.backups, self.evidence, self.disk, self.progress) = (input, backups, evidence, disk, progress)
         do throws(LogChoice.Refusal) {
             self.log = try LogChoice.choose(evidence.logs.map(\.stretch))

@@ -50,6 +50,7 @@ package final class HistoryReader {
     /// Nil unless the input is a backup store alone.
     var keyLists: KeyListReader?
     let input: HistoryInput
+    private let context: ReadContext
     /// Nil if the input has no backups. It is then a single part, which is opened once.
     private let catalog: CatalogSearch?
     private var onlyPart: HistoryPart?
@@ -70,11 +71,13 @@ package final class HistoryReader {
     ///   - input: May have no sources if there is a live snapshot.
     ///   - scratch: A path that does not exist. The caller removes what is made beside it.
     package init(
-        _ input: HistoryInput, liveSnapshot: String? = nil, scratch: String, disk: any Disk, progress: ProgressReport? = nil
+        _ input: HistoryInput, context: ReadContext = ReadContext(), liveSnapshot: String? = nil, scratch: String,
+        disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) {
         self.live = try liveSnapshot.map { path throws(RecoveryError) in try PastState(path: path, disk: disk) }
-        self.catalog = try CatalogSearch(input, disk: disk, progress: progress)
+        self.catalog = try CatalogSearch(input, context: context, disk: disk, progress: progress)
         self.input = input
+        self.context = context
         self.scratch = scratch
         self.disk = disk
         self.progress = progress
@@ -87,18 +90,19 @@ package final class HistoryReader {
 
     private func open(_ backups: ChosenBackups?) throws(RecoveryError) -> HistoryPart {
         if let onlyPart { return onlyPart }
-        guard self.hasSources || self.input.base != nil else {
+        guard self.hasSources || self.context.base != nil else {
             throw RecoveryError(.notFound, "", "there is nothing to restore from")
         }
         var input = self.input
         if backups == nil,
-            let table = try KineSource(input.sources, beside: "\(self.scratch).table", disk: self.disk, progress: self.progress)
+            let table = try KineSource(input.paths, beside: "\(self.scratch).table", disk: self.disk, progress: self.progress)
         {
-            input.sources = [table.database]
+            input.sources = [.path(table.database)]
             self.notes += table.notes
         }
         let part = try HistoryPart(
-            input, backups: backups, scratch: self.scratch, disk: self.catalog?.disk ?? self.disk, progress: self.progress)
+            input, context: self.context, backups: backups, scratch: self.scratch, disk: self.catalog?.disk ?? self.disk,
+            progress: self.progress)
         try part.evidence.checkCluster(input, hasCatalogedSnapshot: backups?.path.snapshot != nil)
         if !input.options.allowsDamagedLog { try part.evidence.checkLogs() }
         try part.checkSnapshotsFollowRestore()
@@ -188,7 +192,8 @@ package final class HistoryReader {
     /// - Parameter revision: Nil for the latest.
     func uncheckedState(at revision: Int64?) throws(RecoveryError) -> PastState {
         guard self.catalog == nil else { return try self.state(at: revision.map { .revision($0) } ?? .latest) }
-        let part = try HistoryPart(self.input, backups: nil, scratch: self.scratch, disk: self.disk, progress: self.progress)
+        let part = try HistoryPart(
+            self.input, context: self.context, backups: nil, scratch: self.scratch, disk: self.disk, progress: self.progress)
         guard let revision else {
             try part.checkDamage()
             return try part.replay(from: try part.bases(for: .latest)[0], to: .latest)
@@ -204,7 +209,7 @@ package final class HistoryReader {
     func build(_ target: RestoreTarget) throws(RecoveryError) -> BuiltState {
         self.lastState = nil
         if let table = try KineSource(
-            self.catalog?.files ?? self.input.sources, beside: self.scratch, disk: self.disk, progress: self.progress)
+            self.catalog?.files ?? self.input.paths, beside: self.scratch, disk: self.disk, progress: self.progress)
         {
             return try self.build(target, from: table)
         }
@@ -271,7 +276,7 @@ package final class HistoryReader {
         return try backups.base.isWarm ? StateBuilder.buildWarm(point, from: part) : StateBuilder.build(point, from: part)
     }
 
-    private var warmBases: WarmBases { WarmBases(self.input, disk: self.disk) }
+    private var warmBases: WarmBases { WarmBases(self.input, self.context, disk: self.disk) }
 
     /// Nil if the warm replica cannot answer. The search without it then reports any problem of the backups.
     private func searchReplica(_ search: DeletionSearch) -> Deletion? {
@@ -283,9 +288,11 @@ package final class HistoryReader {
     private func build(_ target: RestoreTarget, from table: KineSource) throws(RecoveryError) -> BuiltState {
         defer { table.remove() }
         var input = self.input
-        input.sources = input.sources.map { $0 == table.path ? table.database : $0 }
+        input.sources = input.sources.map { $0.path == table.path ? .path(table.database) : $0 }
         do throws(RecoveryError) {
-            var built = try HistoryReader(input, scratch: self.scratch, disk: self.disk, progress: self.progress).build(target)
+            var built = try HistoryReader(
+                input, context: self.context, scratch: self.scratch, disk: self.disk, progress: self.progress
+            ).build(target)
             built.report = table.alias.named(built.report)
             built.report.notes = table.notes + built.report.notes
             return built

@@ -64,9 +64,9 @@ struct StateBuilder {
     static func buildWarm(_ target: RestoreTarget, from part: HistoryPart) throws(RecoveryError) -> BuiltState? {
         do throws(RecoveryError) { return try Self.buildFromBuiltDatabase(target, part) } catch  where error.needsCopy {
             var part = part
-            part.input.replicaUse = .copy
+            part.context.replicaUse = .copy
             // The follower continues once the copy is made.
-            part.input.replicaHandover?.close()
+            part.context.replicaHandover?.close()
             return try Self.buildFromBuiltDatabase(target, part)
         }
     }
@@ -402,14 +402,14 @@ struct StateBuilder {
     /// The follower's database, if the replay can continue that.
     private func openReplica() throws(RecoveryError) -> ReplicaDatabase? {
         guard self.report.usesBuiltDatabase, let offered else { return nil }
-        if offered.matchesFollower, let replica = self.part.input.replicaHandover?.database,
+        if offered.matchesFollower, let replica = self.part.context.replicaHandover?.database,
             replica.timeline == offered.timeline, replica.lastEntry == self.report.index
         {
             return replica
         }
         guard offered.outlinedBytes == nil else { throw .needingCopy("the replica's follower cannot apply the last writes") }
         // It may have the file open.
-        self.part.input.replicaHandover?.close()
+        self.part.context.replicaHandover?.close()
         return nil
     }
 

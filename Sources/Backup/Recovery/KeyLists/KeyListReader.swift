@@ -150,7 +150,7 @@ final class KeyListReader {
     }
 
     private func begin(_ position: Int, of segments: [SegmentSummary], _ prefetcher: SegmentPrefetcher) throws(RecoveryError) {
-        try self.input.cancellation?.check()
+        try self.catalog.context.cancellation?.check()
         prefetcher.advance(to: position)
         self.progress?(
             RecoveryProgress(

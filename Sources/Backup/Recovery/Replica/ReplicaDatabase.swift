@@ -33,9 +33,10 @@ package final class ReplicaDatabase: @unchecked Sendable {
         try files.remove()
         try files.disk.makeDirectory(files.scratch)
         defer { try? files.disk.deleteTree(files.scratch) }
-        var input = HistoryInput(backups: source)
-        input.cancellation = cancellation
-        let built = try HistoryReader(input, scratch: "\(files.scratch)/data", disk: disk).build(.latest)
+        let built = try HistoryReader(
+            HistoryInput(backups: source), context: ReadContext(cancellation: cancellation), scratch: "\(files.scratch)/data",
+            disk: disk
+        ).build(.latest)
         var metadata = ReplicaMetadata()
         metadata.timeline = built.report.clusterOfBackups ?? ""
         metadata.hasRevisionRecords = built.report.snapshot?.labels.unit == .revisions

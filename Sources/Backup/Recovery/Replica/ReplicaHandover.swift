@@ -64,7 +64,7 @@ package final class ReplicaHandover: Sendable, Hashable {
         let isContinued = part.entries?.contains(stream.next) == true
         do {
             try database.apply { () throws -> RaftEntry? in
-                try part.input.cancellation?.check()
+                try part.context.cancellation?.check()
                 if case .index(let index) = goal, stream.next > index { return nil }
                 if case .revision(let revision) = goal, database.revision > revision { return nil }
                 // Later entries, in the WALs of surviving members, may never have been committed. They are applied only once

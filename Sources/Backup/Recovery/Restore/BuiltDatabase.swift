@@ -1,19 +1,18 @@
 internal import Backups
 package import Platform
 
-/// A database that ``Restore/materialize(_:disk:progress:)`` or a replica has built and checked, and that still has the old
+/// A database that ``Restore/materialize(_:context:disk:progress:check:)`` or a replica has built and checked, and that still has the old
 /// cluster's identity. A restore continues from it without another check or copy:
 ///
 /// ```swift
 /// let (file, report) = try Restore.materialize(preview, disk: disk)
 /// let kept = try BuiltDatabase(path: file.path, timeline: report.clusterOfBackups).keep(at: "/data/staged.db", disk: disk)
 ///
-/// var request = RestoreRequest(from: [], to: "/data/member", cluster: cluster)
-/// request.base = kept
-/// try Restore.run(request, disk: disk)
+/// let request = RestoreRequest(from: [], to: "/data/member", cluster: cluster)
+/// try Restore.run(request, context: ReadContext(base: kept), disk: disk)
 /// ```
 ///
-/// If the request also has sources or backups, their later entries are applied. `materialize` does that alone, and returns a
+/// If the request also has sources, their later entries are applied. `materialize` does that alone, and returns a
 /// database that can be kept again.
 ///
 /// The restore renames the file, so nothing may have it open for writing. If reading the WAL fails, the file is put back, with

@@ -75,7 +75,7 @@ struct Replay {
         var interval = ProgressInterval()
         while true {
             if case .index(let index) = goal, stream.next > index { break }
-            try self.part.input.cancellation?.check()
+            try self.part.context.cancellation?.check()
             guard let entry = try stream.nextEntry() else {
                 outcome.isAtEndOfLog = true
                 break

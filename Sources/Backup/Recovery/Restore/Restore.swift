@@ -8,17 +8,17 @@ package import Platform
 /// IDs, a new WAL. It writes nothing into its sources. Every call blocks.
 package enum Restore {
     package static func run(
-        _ request: RestoreRequest, disk: any Disk, progress: ProgressReport? = nil
+        _ request: RestoreRequest, context: ReadContext = ReadContext(), disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> RestoreReport {
-        var built = try self.build(request, disk, progress)
-        try built.chooseBump(request)
-        let identity = try built.chooseIdentity(request.cluster)
-        try built.becomeNewCluster(identity, release: request.release)
-        try built.writer.writeLog(identity)
-        built.report.clusterID = hexadecimal(identity.clusterID)
-        built.report.memberID = hexadecimal(identity.memberID)
-        try built.writer.publish(report: built.report.node.json(isPretty: true))
-        return built.report
+        try self.build(request, context, disk, progress) { built throws(RecoveryError) in
+            try built.chooseBump(request)
+            let identity = try built.chooseIdentity(request.cluster)
+            try built.becomeNewCluster(identity, release: request.release)
+            try built.writer.writeLog(identity)
+            built.report.clusterID = hexadecimal(identity.clusterID)
+            built.report.memberID = hexadecimal(identity.memberID)
+            try built.writer.publish(report: built.report.node.json(isPretty: true))
+        }.report
     }
 
     /// Restores into one snapshot file with its SHA-256 and the revision bump inside, for `etcdutl snapshot restore` and the
@@ -29,7 +29,7 @@ package enum Restore {
     ) throws(RecoveryError) -> RestoreReport {
         let output = SnapshotFileWriter(path: request.dataDirectory, disk: disk)
         try output.checkIsFree()
-        var built = try self.build(request, disk, progress)
+        var built = try self.build(request, ReadContext(), disk, progress)
         defer { try? built.writer.abandon() }
         try built.chooseBump(request)
         try built.becomeNewCluster(ClusterIdentity(SnapshotFileWriter.cluster), release: request.release)
@@ -49,24 +49,58 @@ package enum Restore {
     /// Tries a restore, and reports its result: restores the data, without making a new cluster, and removes it again.
     /// - Parameter request: The trial uses its data directory.
     package static func resolve(
-        _ request: RestoreRequest, disk: any Disk, progress: ProgressReport? = nil
+        _ request: RestoreRequest, context: ReadContext = ReadContext(), disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> RestoreReport {
-        let built = try self.build(request, disk, progress)
+        let built = try self.build(request, context, disk, progress)
         try built.writer.abandon()
         return built.report
     }
 
     /// Restores the data alone, as a database that a later restore can start from. It stays below the data directory's
     /// temporary name, for the caller to remove or to keep as a ``BuiltDatabase``. It is not synced.
+    /// - Parameter check: Throws if the result is damaged. It does not see an outline, which has no keys.
     package static func materialize(
-        _ request: RestoreRequest, disk: any Disk, progress: ProgressReport? = nil
+        _ request: RestoreRequest, context: ReadContext = ReadContext(), disk: any Disk, progress: ProgressReport? = nil,
+        check: (DatabaseFile) throws(RecoveryError) -> Void = { _ in }
     ) throws(RecoveryError) -> (file: DatabaseFile, report: RestoreReport) {
-        let built = try self.build(request, disk, progress)
+        let built = try self.build(request, context, disk, progress) { built throws(RecoveryError) in
+            if !built.report.isOutline { try check(built.state.file) }
+        }
         return (built.state.file, built.report)
     }
 
+    /// Builds the state from the sources that work, and finishes it. Each retry does with less: without a survivor, without a
+    /// survivor's database, or without the caches. Damaged backups and databases are dealt with earlier, by ``CatalogSearch``
+    /// and ``Salvage``.
     private static func build(
-        _ request: RestoreRequest, _ disk: any Disk, _ progress: ProgressReport?
+        _ request: RestoreRequest, _ context: ReadContext, _ disk: any Disk, _ progress: ProgressReport?,
+        finish: (inout BuiltState) throws(RecoveryError) -> Void = { _ in }
+    ) throws(RecoveryError) -> BuiltState {
+        var (request, context) = (request, context)
+        var fallback = SurvivorFallback()
+        while true {
+            var built: BuiltState
+            do throws(RecoveryError) { built = try self.attempt(request, context, disk, progress) } catch {
+                guard fallback.reduce(&request.input, after: error) else { throw error }
+                continue
+            }
+            fallback.describe(in: &built.report)
+            do throws(RecoveryError) {
+                try finish(&built)
+                return built
+            } catch {
+                // A cache is trusted with pages that only the last steps read.
+                guard error.code == .damaged, built.report.usesBuiltDatabase, built.report.clusterOfBackups != nil else {
+                    throw error
+                }
+                try built.writer.abandon()
+                context = ReadContext(cancellation: context.cancellation)
+            }
+        }
+    }
+
+    private static func attempt(
+        _ request: RestoreRequest, _ context: ReadContext, _ disk: any Disk, _ progress: ProgressReport?
     ) throws(RecoveryError) -> BuiltState {
         // Refuses a directory that is in use before any backup is read.
         let writer = try DataDirectoryWriter(request.dataDirectory, disk: disk)
@@ -74,8 +108,10 @@ package enum Restore {
         if planted(.restoreStopsEarly), case .revision(let revision) = target, revision > 1 { target = .revision(revision - 1) }
         var built: BuiltState
         do throws(RecoveryError) {
-            built = try HistoryReader(request.input, scratch: request.dataDirectory, disk: disk, progress: progress)
-                .build(target)
+            built = try HistoryReader(
+                request.input, context: context, scratch: request.dataDirectory, disk: disk, progress: progress
+            )
+            .build(target)
         } catch {
             try? writer.abandon()
             throw error

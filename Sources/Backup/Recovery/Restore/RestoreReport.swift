@@ -67,13 +67,15 @@ package struct RestoreReport: Sendable, Hashable {
     package var snapshot: SnapshotManifest?
     /// Those of the losses that the target does not ask for: backups that are damaged or were left out.
     package var omitted: [String] = []
+    /// Sources that were left out because they could not be read.
+    package var skippedSurvivors: [SkippedSurvivor] = []
     /// HashKV at `revision`; nil where it was not computed.
     package var hashKV: UInt32?
     /// Whether etcd asks everybody for a user who comes to what was restored.
     package var isAuthEnabled = false
     /// The size of the restored database as a member compares it with its quota, in bytes. The file may be longer.
     package var databaseBytes: Int64 = 0
-    /// Whether the restore continued the database of ``HistoryInput/base``. It then does not compute `hashKV`.
+    /// Whether the restore continued the database of ``ReadContext/base``. It then does not compute `hashKV`.
     package var usesBuiltDatabase = false
     /// Whether the result has no keys, and serves only for this report; see ``ReplicaUse/outline``.
     package var isOutline = false
@@ -206,5 +208,21 @@ extension RestoreReport.TimeEvidence {
         if let nextAt { node["nextAt"] = .string(nextAt.description) }
         if let nextEvidence { node["nextEvidence"] = .string(nextEvidence) }
         return .mapping(node)
+    }
+}
+
+/// A surviving member's data directory that a restore leaves out, because it cannot be read.
+package struct SkippedSurvivor: Sendable, Hashable {
+    package let path: String
+    package let cause: String
+
+    package init(path: String, cause: String) {
+        self.path = path
+        self.cause = cause
+    }
+
+    package var note: String {
+        "the data in \(self.path) cannot be read (\(self.cause)), so any writes that reached neither the backups nor another "
+            + "member are left out"
     }
 }

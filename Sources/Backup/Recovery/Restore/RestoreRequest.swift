@@ -2,7 +2,7 @@ package import Backups
 package import Platform
 
 /// What to restore, from which sources, and into which cluster. The properties of its input and its options can be set
-/// on it directly.
+/// on it directly. Caches and cancellation are in a ``ReadContext``.
 @dynamicMemberLookup
 package struct RestoreRequest: Sendable, Hashable {
     package var input: HistoryInput
@@ -19,16 +19,24 @@ package struct RestoreRequest: Sendable, Hashable {
     package var marksCompacted: Bool
 
     package init(
-        from sources: [String], to dataDirectory: String, target: RestoreTarget = .latest, cluster: NewCluster = NewCluster(),
+        from paths: [String], to dataDirectory: String, target: RestoreTarget = .latest, cluster: NewCluster = NewCluster(),
         bump: RevisionBump.Request = .fromEvidence, marksCompacted: Bool? = nil, timeMarks: [TimeMark] = []
     ) {
-        self.input = HistoryInput(sources)
+        self.init(HistoryInput(paths), to: dataDirectory, target: target, cluster: cluster, bump: bump)
         self.input.timeMarks = timeMarks
+        self.marksCompacted = marksCompacted ?? self.marksCompacted
+    }
+
+    package init(
+        _ input: HistoryInput, to dataDirectory: String, target: RestoreTarget = .latest, cluster: NewCluster = NewCluster(),
+        bump: RevisionBump.Request = .fromEvidence
+    ) {
+        self.input = input
         self.dataDirectory = dataDirectory
         self.target = target
         self.cluster = cluster
         self.bump = bump
-        self.marksCompacted = marksCompacted ?? (bump != .by(0))
+        self.marksCompacted = bump != .by(0)
     }
 
     package subscript<Value>(dynamicMember keyPath: WritableKeyPath<HistoryInput, Value>) -> Value {

@@ -36,7 +36,7 @@ struct LogAlignment {
         var matches = [ClosedRange<UInt64>?](repeating: nil, count: events.count)
         var stream = EntryStream(part, after: entries.lowerBound - 1)
         while stream.next <= last, let entry = try stream.nextEntry() {
-            try part.input.cancellation?.check()
+            try part.context.cancellation?.check()
             guard let content = try? EntryContent(entry), content.mayWrite else { continue }
             for place in lists.indices where content.couldHaveMade(lists[place]) {
                 matches[place] = (matches[place]?.lowerBound ?? entry.index)...entry.index

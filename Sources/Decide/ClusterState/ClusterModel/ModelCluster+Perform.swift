@@ -43,8 +43,8 @@ extension ModelCluster {
             return .verified(self.verify(manifest, level, now))
         case .resolveTarget(let question):
             return .resolved(self.resolve(question))
-        case .restore(let member, let uri, let options):
-            try self.restore(member, uri, options)
+        case .restore(let restoration):
+            try self.restore(restoration)
         case .deleteData:
             self.nodes.removeAll { !$0.isForeign }
         case .forget:
@@ -72,7 +72,8 @@ extension ModelCluster {
         case .start(let starts): members = starts.map(\.name)
         case .stop(let names, _): members = names
         case .restart(let member, _, _): members = [member.name]
-        case .retire(let member, _), .restore(let member, _, _): members = [member]
+        case .retire(let member, _): members = [member]
+        case .restore(let restoration): members = [restoration.member]
         case .issueCertificates(let names, _): members = names
         default: return
         }

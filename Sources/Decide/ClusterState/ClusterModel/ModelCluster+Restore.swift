@@ -5,18 +5,19 @@ internal import Runtimes
 // Restores in the model. It keeps no keys, no times and no archive: every target but a revision means the newest data.
 
 extension ModelCluster {
-    mutating func restore(_ member: String, _ uri: String?, _ options: RestoreOptions) throws(ActionError) {
+    mutating func restore(_ restoration: Restoration) throws(ActionError) {
+        let (member, uri) = (restoration.member, restoration.snapshot?.uri)
         guard var node = self[node: member], node.pid == nil, node.data == .empty else {
             throw ActionError(
                 action: "Restore", reason: .refused, message: "\(member) is not provisioned, is running, or already has data")
         }
         let snapshot = self.snapshots.first { $0.uri == uri }
-        if options.staged == nil || self.losesStagedData, let uri, snapshot?.sha256 != options.sha256 {
+        if restoration.staged == nil || self.losesStagedData, let uri, snapshot?.sha256 != restoration.snapshot?.sha256 {
             throw ActionError(action: "Restore", reason: .unrestorable, message: "\(uri): no such snapshot")
         }
-        let old = self.agreement(aside: options.aside) ?? options.lostCluster.flatMap { self.agreement($0.id) }
-        if options.keepsAllWrites, let old {
-            let paths = options.lostCluster?.survivors ?? []
+        let old = self.agreement(aside: restoration.undone) ?? restoration.lostCluster.flatMap { self.agreement($0) }
+        if restoration.keepsAllWrites, let old {
+            let paths = restoration.lostCluster == nil ? [] : restoration.movedAside
             let read = self.reachableRemoved.filter { paths.contains($0.path) && self.removedClusters[$0.path] == old.id }
             guard read.count >= ClusterView.quorum(of: old.entries.count) else {
                 throw ActionError(
@@ -24,10 +25,11 @@ extension ModelCluster {
                     message: "the last acknowledged writes cannot be read from a majority of the old members")
             }
         }
-        self.joinNew(&node, [InitialMember(name: member, peerURL: node.place.peerURL)], token: options.token)
+        self.joinNew(&node, [InitialMember(name: member, peerURL: node.place.peerURL)], token: restoration.token)
         self[node: member] = node
         guard let index = self.agreements.firstIndex(where: { $0.id == node.clusterID }) else { return }
-        self.agreements[index].revision = options.keepsAllWrites ? old?.revision ?? options.revision : options.revision
+        self.agreements[index].revision =
+            restoration.keepsAllWrites ? old?.revision ?? restoration.revision : restoration.revision
         self.agreements[index].compacted = snapshot?.contents.compactRevision ?? old?.compacted ?? 0
         self.agreements[index].users = snapshot?.contents.isAuthEnabled == true ? .butRoot : .off
     }

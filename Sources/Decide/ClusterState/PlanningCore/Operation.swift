@@ -71,24 +71,22 @@ package struct Operation: Hashable {
     }
 }
 
-/// What a restore brings back, as it was settled when the restore began.
-package struct Restoration: Hashable {
+/// What a restore brings back, as it was settled when the restore began. The properties of its plan can be used directly.
+@dynamicMemberLookup
+package struct Restoration: Sendable, Hashable {
+    /// What a restore without a snapshot is made from.
+    package static let leftovers = "the recovered data"
+
     /// The first member of the new cluster, which gets the data.
     package var member: String
     /// The `EtcdRestore` that asked; nil for a cluster that is made from a backup.
     package var request: String?
     /// The `--initial-cluster-token` of the new cluster.
     package var token: String
-    /// Nil where what is left of the members is all there is.
-    package var snapshot: Snapshot?
     package var target = RestoreTarget.latest
-    /// The revision that the target was found to mean.
-    package var revision: Int64
+    package var plan: ResolvedRestore
     /// The highest revision that was seen of the old cluster; 0 for none.
     package var lastSeen: Int64
-    /// What the target was found to mean, and what proves when that was there: sentences. Nil where nothing was looked for.
-    package var resolved: String?
-    package var timing: [String] = []
     /// The id of the cluster that was lost, whose members' logs are brought back with the snapshot; nil for the snapshot alone.
     package var lostCluster: String?
     /// Where the old members' data was moved to.
@@ -99,7 +97,7 @@ package struct Restoration: Hashable {
     package var since: Int64 = 0
     /// The source that the request named.
     package var from: String?
-    /// The request's options, without the timeline, which ``snapshot`` determines.
+    /// The request's options, without the timeline, which the plan's snapshot determines.
     package var recovery = RecoveryOptions()
     /// Whether it promotes a standby that has every write of its hibernated source.
     package var isLossless = false
@@ -107,14 +105,6 @@ package struct Restoration: Hashable {
     package var keepsAllWrites = false
     /// For a promotion that relies on its source's handover: see ``RestoreBasis/sourceEnd``.
     package var sourceEnd: String?
-    /// The database that was built before the restore began, and its size in bytes. Earlier versions built none.
-    package var staged: String?
-    package var sizeBytes: Int64 = 0
-    /// See ``ResolvedTarget``.
-    package var highestRevision: Int64 = 0
-    package var writtenBy: Timestamp?
-    package var sources: [String] = []
-    package var omitted: [String] = []
     /// The id of the cluster that is replaced. The status no longer has it once the data is moved aside.
     package var replacedClusterID: String?
     /// If this restore replaced an unfinished one: the label under which that one moved the old data aside.
@@ -134,24 +124,22 @@ package struct Restoration: Hashable {
     /// What the directories that it moves aside are labelled with.
     package var label: String { self.inheritedLabel ?? self.request ?? DecisionBuilder.bootstrapLabel }
 
-    package struct Snapshot: Hashable {
-        package var uri: String
-        package var sha256: String?
-        package var clusterID: String
-
-        package init(uri: String, sha256: String?, clusterID: String) {
-            self.uri = uri
-            self.sha256 = sha256
-            self.clusterID = clusterID
-        }
+    /// The target that leads to the same data again. A deletion was found when the restore began, and is not searched for again.
+    package var settledTarget: RestoreTarget {
+        if case .beforeDelete = self.target { .revision(self.plan.revision) } else { self.target }
     }
 
-    package init(member: String, request: String? = nil, token: String, revision: Int64, lastSeen: Int64) {
+    package init(member: String, request: String? = nil, token: String, plan: ResolvedRestore, lastSeen: Int64 = 0) {
         self.member = member
         self.request = request
         self.token = token
-        self.revision = revision
+        self.plan = plan
         self.lastSeen = lastSeen
+    }
+
+    package subscript<Value>(dynamicMember keyPath: WritableKeyPath<ResolvedRestore, Value>) -> Value {
+        get { self.plan[keyPath: keyPath] }
+        set { self.plan[keyPath: keyPath] = newValue }
     }
 }
 
@@ -205,36 +193,24 @@ extension Operation {
 
 extension Restoration {
     fileprivate init(member: String, details: [String: String]) {
-        func lines(_ name: String) -> [String] { (details[name] ?? "").split(separator: "\n").map(String.init) }
         self.member = member
         self.request = details["restore"]
         self.token = details["token"] ?? ""
-        self.snapshot = details["uri"].map { uri in
-            Snapshot(uri: uri, sha256: details["sha256"], clusterID: details["snapshotClusterID"] ?? "")
-        }
+        self.plan = ResolvedRestore(details: details)
         self.target = details["target"].flatMap { RestoreTarget(detail: $0) } ?? .latest
-        self.revision = Int64(details["revision"] ?? "") ?? 0
         self.lastSeen = Int64(details["lastSeen"] ?? "") ?? 0
-        self.resolved = details["resolved"]
-        self.timing = lines("timing")
         self.lostCluster = details["lostCluster"]
-        self.movedAside = lines("movedAside")
-        self.undone = lines("undone")
+        self.movedAside = details.lines("movedAside")
+        self.undone = details.lines("undone")
         self.since = Int64(details["since"] ?? "") ?? 0
         self.from = details["from"]
         self.sourceEnd = details["sourceEnd"]
         self.isLossless = details["lossless"] == "true"
         self.keepsAllWrites = details["keepsAllWrites"] == "true"
         self.recovery = RecoveryOptions(fields: details)
-        self.staged = details["staged"]
-        self.sizeBytes = Int64(details["sizeBytes"] ?? "") ?? 0
-        self.highestRevision = Int64(details["highestRevision"] ?? "") ?? 0
-        self.writtenBy = details["writtenBy"].flatMap { Timestamp(rfc3339: $0) }
-        self.sources = lines("sources")
-        self.omitted = lines("omitted")
         self.replacedClusterID = details["replacedCluster"]
         self.inheritedLabel = details["movedAsideAs"]
-        self.oldVoters = lines("oldVoters")
+        self.oldVoters = details.lines("oldVoters")
         self.discardsMembers = details["discardsMembers"] == "true"
         self.fingerprint = details["fingerprint"]
         self.predecessorUID = details["predecessorUID"]
@@ -243,17 +219,11 @@ extension Restoration {
 
     fileprivate var details: [String: String] {
         var details = [
-            "token": self.token, "mode": self.request == nil ? "bootstrap" : "inPlace", "revision": String(self.revision),
-            "lastSeen": String(self.lastSeen),
+            "token": self.token, "mode": self.request == nil ? "bootstrap" : "inPlace", "lastSeen": String(self.lastSeen),
         ]
+        details.merge(self.plan.details) { own, _ in own }
         details["restore"] = self.request
-        details["uri"] = self.snapshot?.uri
-        details["sha256"] = self.snapshot?.sha256
-        details["snapshotClusterID"] = self.snapshot?.clusterID
         if self.target != .latest { details["target"] = self.target.detail }
-        if let resolved = self.resolved {
-            (details["resolved"], details["timing"]) = (resolved, self.timing.joined(separator: "\n"))
-        }
         details["lostCluster"] = self.lostCluster
         if !self.movedAside.isEmpty { details["movedAside"] = self.movedAside.joined(separator: "\n") }
         if !self.undone.isEmpty { details["undone"] = self.undone.joined(separator: "\n") }
@@ -263,12 +233,6 @@ extension Restoration {
         if self.isLossless { details["lossless"] = "true" }
         if self.keepsAllWrites { details["keepsAllWrites"] = "true" }
         details.merge(self.recovery.fields) { own, _ in own }
-        details["staged"] = self.staged
-        if self.sizeBytes > 0 { details["sizeBytes"] = String(self.sizeBytes) }
-        if self.highestRevision > 0 { details["highestRevision"] = String(self.highestRevision) }
-        details["writtenBy"] = self.writtenBy?.rfc3339
-        if !self.sources.isEmpty { details["sources"] = self.sources.joined(separator: "\n") }
-        if !self.omitted.isEmpty { details["omitted"] = self.omitted.joined(separator: "\n") }
         details["replacedCluster"] = self.replacedClusterID
         details["movedAsideAs"] = self.inheritedLabel
         if !self.oldVoters.isEmpty { details["oldVoters"] = self.oldVoters.joined(separator: "\n") }
@@ -278,6 +242,44 @@ extension Restoration {
         details["failure"] = self.failure
         return details
     }
+}
+
+extension ResolvedRestore {
+    fileprivate init(details: [String: String]) {
+        self.snapshot = details["uri"].map { uri in
+            Snapshot(uri: uri, sha256: details["sha256"], clusterID: details["snapshotClusterID"] ?? "")
+        }
+        self.revision = Int64(details["revision"] ?? "") ?? 0
+        self.meaning = details["resolved"] ?? ""
+        self.timing = details.lines("timing")
+        self.staged = details["staged"]
+        self.sizeBytes = Int64(details["sizeBytes"] ?? "") ?? 0
+        self.highestRevision = Int64(details["highestRevision"] ?? "") ?? 0
+        self.writtenBy = details["writtenBy"].flatMap { Timestamp(rfc3339: $0) }
+        self.sources = details.lines("sources")
+        self.omitted = details.lines("omitted")
+    }
+
+    fileprivate var details: [String: String] {
+        var details = ["revision": String(self.revision)]
+        details["uri"] = self.snapshot?.uri
+        details["sha256"] = self.snapshot?.sha256
+        details["snapshotClusterID"] = self.snapshot?.clusterID
+        details["staged"] = self.staged
+        if self.sizeBytes > 0 { details["sizeBytes"] = String(self.sizeBytes) }
+        if self.highestRevision > 0 { details["highestRevision"] = String(self.highestRevision) }
+        details["writtenBy"] = self.writtenBy?.rfc3339
+        if !self.sources.isEmpty { details["sources"] = self.sources.joined(separator: "\n") }
+        if !self.omitted.isEmpty { details["omitted"] = self.omitted.joined(separator: "\n") }
+        if !self.meaning.isEmpty || !self.timing.isEmpty {
+            (details["resolved"], details["timing"]) = (self.meaning, self.timing.joined(separator: "\n"))
+        }
+        return details
+    }
+}
+
+extension [String: String] {
+    fileprivate func lines(_ name: String) -> [String] { (self[name] ?? "").split(separator: "\n").map(String.init) }
 }
 
 extension EtcdCluster {

@@ -105,14 +105,13 @@ package struct StoredControlPlane: HostRestoreSource {
         defer { if !isBuilt { try? disk.deleteTree(scratch) } }
         let copy = "\(scratch)/copy"
         var request = RestoreRequest(
-            from: build.readsOwnData ? [copy] : [], to: "\(scratch)/data", target: selection.target, cluster: cluster,
+            HistoryInput(sources: [build.readsOwnData ? .path(copy) : .backups(source)]), to: "\(scratch)/data",
+            target: selection.target, cluster: cluster,
             bump: selection.bump.map { .by($0) } ?? .fromEvidence)
-        request.backups = build.readsOwnData ? nil : source
         request.options = selection.recovery
         request.timeline = build.readsOwnData ? nil : timeline
-        if build.mayUseReplica, !build.readsOwnData, !self.skipsSnapshot(selection) {
-            request.replicaDirectory = self.replicaDirectory
-        }
+        let mayUseReplica = build.mayUseReplica && !build.readsOwnData && !self.skipsSnapshot(selection)
+        let context = ReadContext(replicaDirectory: mayUseReplica ? self.replicaDirectory : nil)
         request.release = build.etcd?.version
         request.lastSeen = max(build.lastSeen, self.listed.snapshots.map(\.contents.reached).max() ?? 0)
         for path in [request.dataDirectory, copy] { try disk.deleteTree(path) }
@@ -127,13 +126,7 @@ package struct StoredControlPlane: HostRestoreSource {
             try LocalHost().run(["cp", "-a", "--reflink=auto", member, "\(copy)/member"])
         }
         let report = try Output.standard().run { progress throws(RecoveryError) in
-            do throws(RecoveryError) { return try Recovery.Restore.run(request, disk: access.disk, progress: progress) } catch {
-                // The hash for the cluster ID reads pages that a recently checked replica is otherwise trusted with.
-                guard error.code == .damaged, error.file.hasPrefix(scratch), request.replicaDirectory.take() != nil else {
-                    throw error
-                }
-                return try Recovery.Restore.run(request, disk: access.disk, progress: progress)
-            }
+            try Recovery.Restore.run(request, context: context, disk: access.disk, progress: progress)
         }
         isBuilt = true
         var data = RestoredMember(scratch: scratch, clusterID: report.clusterID, revision: report.revision)

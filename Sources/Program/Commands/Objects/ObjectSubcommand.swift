@@ -31,7 +31,7 @@ extension ObjectSubcommand {
         var sources = HistoryInput(files.from.map(access.path))
         sources.sourceClusterName = try self.options.clusterName ?? access.ownCluster(in: files.from.map(access.path))
         sources.options.timeline = files.timeline
-        let stored = try sources.sources.flatMap { try access.encryptionConfigurations(in: $0, of: sources.sourceClusterName) }
+        let stored = try sources.paths.flatMap { try access.encryptionConfigurations(in: $0, of: sources.sourceClusterName) }
         sources.decryption = ObjectEncryption(current: EncryptionConfiguration(), earlier: stored)?.history
         var notes: [ObjectEvent] = []
         defer { for note in notes { try? self.print(note, to: output) } }

@@ -242,9 +242,7 @@ private struct Machine {
 
     func restore(_ built: ResolvedTarget) async throws {
         try await self.perform(.provision(members: ["orders-1"], hosts: [:], security: nil))
-        var options = RestoreOptions(token: "t", sha256: built.snapshot?.sha256)
-        (options.staged, options.revision) = (built.staged, built.revision)
-        try await self.perform(.restore(member: "orders-1", uri: built.snapshot?.uri, options: options))
+        try await self.perform(.restore(Restoration(member: "orders-1", token: "t", plan: built.plan)))
     }
 
     func takeSnapshot(_ name: String) async throws -> SnapshotManifest {

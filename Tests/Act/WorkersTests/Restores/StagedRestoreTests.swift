@@ -243,12 +243,11 @@ private final class LostSite {
 
     func restore(_ built: ResolvedTarget, keepsAllWrites: Bool = false) async throws {
         _ = try await self.executor.perform(.provision(members: ["orders-1"], hosts: [:], security: nil), on: self.cluster)
-        var options = RestoreOptions(token: "t", sha256: nil)
-        options.staged = built.staged
-        options.keepsAllWrites = keepsAllWrites
-        options.revision = built.revision
-        options.lostCluster = .init(id: "9", survivors: [self.survivor] + self.otherSurvivors)
-        _ = try await self.executor.perform(.restore(member: "orders-1", uri: nil, options: options), on: self.cluster)
+        var restoration = Restoration(member: "orders-1", token: "t", plan: built.plan)
+        restoration.keepsAllWrites = keepsAllWrites
+        restoration.lostCluster = "9"
+        restoration.movedAside = [self.survivor] + self.otherSurvivors
+        _ = try await self.executor.perform(.restore(restoration), on: self.cluster)
     }
 }
 

@@ -41,9 +41,8 @@ struct WarmRestoreTests {
             try transaction.commit()
             try database.close()
         }
-        var request = RestoreRequest(from: [paths.backups.path], to: "/restored", target: .revision(revision))
-        request.input.replicaDirectory = "/replica"
-        let report = try Restore.run(request, disk: disk)
+        let request = RestoreRequest(from: [paths.backups.path], to: "/restored", target: .revision(revision))
+        let report = try Restore.run(request, context: ReadContext(replicaDirectory: "/replica"), disk: disk)
         #expect(report.revision == revision && report.usesBuiltDatabase == !isDamaged)
         #expect(isDamaged || report.parts.first?.file == "/restored.part/replica")
         #expect(try host.local.list("/restored") == ["member"])
@@ -80,11 +79,9 @@ struct WarmRestoreTests {
         var request = RestoreRequest(from: [paths.backups.path], to: "/cold", target: target)
         let cold = try Restore.materialize(request, disk: disk).report
         request.dataDirectory = "/warm"
-        request.input.replicaDirectory = files.directory
-        request.input.replicaUse = .take
-        request.input.replicaHandover = ReplicaHandover()
-        request.input.replicaHandover?.offer(database)
-        let (file, warm) = try Restore.materialize(request, disk: disk)
+        let context = ReadContext(replicaDirectory: files.directory, replicaUse: .take, replicaHandover: ReplicaHandover())
+        context.replicaHandover?.offer(database)
+        let (file, warm) = try Restore.materialize(request, context: context, disk: disk)
         #expect(warm.usesBuiltDatabase && warm.parts.count == 1 && !files.exists)
         #expect(warm.revision == cold.revision && warm.index == cold.index)
         let facts = try DatabaseSurvey.run(file, disk: disk)
@@ -148,9 +145,9 @@ struct WarmRestoreTests {
 
         func search(replica: String?, scratch: String) throws -> Deletion? {
             var input = HistoryInput(backups: source)
-            input.replicaDirectory = replica
             input.ignoresKeyLists = true
-            return try HistoryReader(input, scratch: scratch, disk: disk).lastDeletion(of: keys[0], since: start)
+            return try HistoryReader(input, context: ReadContext(replicaDirectory: replica), scratch: scratch, disk: disk)
+                .lastDeletion(of: keys[0], since: start)
         }
         let cold = try #require(try search(replica: nil, scratch: "/cold"))
         let warm = try #require(try search(replica: "/replica", scratch: "/warm"))
@@ -181,7 +178,7 @@ struct WarmRestoreTests {
         for use in [ReplicaUse.outline, .take] {
             var builder = RestoreBuilder(
                 places: paths, staged: StagedData(paths.cluster, disk: disk), disk: disk, progress: nil)
-            builder.replicaUse = use
+            builder.context.replicaUse = use
             let built = try builder.build(question)
             let isAlone = built.resolved.omitted.contains { $0.contains("only the replica is restored") }
             #expect(isAlone == (variant > 0) && built.resolved.revision >= replica.revision, "\(built.resolved)")
@@ -222,7 +219,7 @@ struct WarmRestoreTests {
 
         var question = TargetQuery(asker: "r", target: .latest, snapshots: [], clusterID: "", from: paths.backups.path)
         var builder = RestoreBuilder(places: paths, staged: StagedData(paths.cluster, disk: disk), disk: disk, progress: nil)
-        builder.replicaUse = .take
+        builder.context.replicaUse = .take
         question.sourceHash = sound
         if isStoreWrong {
             question.sourceHash?.hash = sound.hash ^ changed.hash
@@ -237,10 +234,11 @@ struct WarmRestoreTests {
 
     @Test("The log names a snapshot only if the action reads it")
     func logLine() {
-        var options = RestoreOptions(token: "t", sha256: nil)
-        #expect(Action.restore(member: "m", uri: "/s.db", options: options).description == "Restore m from /s.db")
-        options.staged = "1.db"
-        #expect(!Action.restore(member: "m", uri: "/s.db", options: options).description.contains("/s.db"))
+        var restoration = Restoration(member: "m", token: "t", plan: ResolvedRestore(revision: 1))
+        restoration.snapshot = .init(uri: "/s.db", sha256: nil, clusterID: "")
+        #expect(Action.restore(restoration).description == "Restore m from /s.db")
+        restoration.staged = "1.db"
+        #expect(!Action.restore(restoration).description.contains("/s.db"))
     }
 
     @Test("A preview leaves the replica, and a restore takes it unless it is in use", arguments: [false, true])
@@ -272,7 +270,7 @@ struct WarmRestoreTests {
                 places: paths, staged: StagedData(paths.cluster, disk: disk), disk: disk, progress: nil)
             // This is how a restore builds its data again if the staged database is lost.
             if !isApproved { #expect(try builder.build(question).database != nil) }
-            builder.replicaUse = isApproved ? .take : .outline
+            builder.context.replicaUse = isApproved ? .take : .outline
             let built = try builder.build(question)
             let resolved = built.resolved
             #expect((built.database != nil) == isApproved)

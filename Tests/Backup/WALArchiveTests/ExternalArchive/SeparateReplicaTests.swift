@@ -82,9 +82,8 @@ struct SeparateReplicaTests {
     }
 
     private func restore(_ etcd: WatchedEtcd, to revision: Int64, replica: ReplicaFiles?) throws -> RestoreReport {
-        var request = RestoreRequest(
+        let request = RestoreRequest(
             from: [etcd.store], to: etcd.scratch(), target: .revision(revision), cluster: Self.cluster, bump: .by(1000))
-        request.replicaDirectory = replica?.directory
-        return try Restore.run(request, disk: self.disk)
+        return try Restore.run(request, context: ReadContext(replicaDirectory: replica?.directory), disk: self.disk)
     }
 }

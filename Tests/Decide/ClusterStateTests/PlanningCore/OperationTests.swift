@@ -10,10 +10,11 @@ import Testing
 struct OperationTests {
     private static let restoration: Restoration = {
         var restoration = Restoration(
-            member: "orders-1", request: "r1", token: "orders-0f3d-1800000000", revision: 16, lastSeen: 21)
+            member: "orders-1", request: "r1", token: "orders-0f3d-1800000000", plan: ResolvedRestore(revision: 16),
+            lastSeen: 21)
         restoration.snapshot = .init(uri: "file:///b/s1.db", sha256: "9f", clusterID: "1001")
         restoration.target = .beforeDelete("/a:b")
-        (restoration.resolved, restoration.timing) = ("revision 16, before /a:b was deleted", ["one.", "two."])
+        (restoration.meaning, restoration.timing) = ("revision 16, before /a:b was deleted", ["one.", "two."])
         (restoration.lostCluster, restoration.movedAside) = ("1001", ["/d/removed/a", "/d/removed/b"])
         return restoration
     }()
@@ -57,7 +58,7 @@ struct OperationTests {
         (
             "Restore", ["Stop"],
             #""member": "orders-1", "details": {"lastSeen": "0", "mode": "bootstrap", "revision": "3", "token": "t"}"#,
-            .restore(Restoration(member: "orders-1", token: "t", revision: 3, lastSeen: 0))
+            .restore(Restoration(member: "orders-1", token: "t", plan: ResolvedRestore(revision: 3)))
         ),
         ("Defragment", ["Compact", "Defragment", "Disarm"], #""details": {}"#, .freeSpace),
         ("Delete", ["Snapshot", "Stop", "DeleteData", "Forget"], #""details": {}"#, .delete),

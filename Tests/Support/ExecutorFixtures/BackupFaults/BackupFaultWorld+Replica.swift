@@ -38,9 +38,8 @@ extension BackupFaultWorld {
         for path in ["db", "history"].map({ "\(self.replicaDirectory)/\($0)" }) {
             if let bytes = try? replica?.contents(of: path) { try host.local.replace(path, with: bytes) }
         }
-        var request = RestoreRequest(from: [paths.backups.path], to: "/restored", target: target, bump: .by(0))
-        request.input.replicaDirectory = self.replicaDirectory
-        let report = try Restore.run(request, disk: disk)
+        let request = RestoreRequest(from: [paths.backups.path], to: "/restored", target: target, bump: .by(0))
+        let report = try Restore.run(request, context: ReadContext(replicaDirectory: self.replicaDirectory), disk: disk)
         let backend = try BoltBackend(BoltDatabase.open("/restored/member/snap/db", disk: host.local))
         defer { try? backend.close() }
         var content = RestoredContent(

@@ -102,13 +102,12 @@ extension LiveSupervisor {
                     try await self.restorer.resolve(
                         question, places, isServing: isServing, memberIDs: ids, refusal: refusal, report))
             }
-        case .restore(let member, let uri, let options):
+        case .restore(let restoration):
             // Root gets no password that is not kept, because the spec may name another before the first login.
             let isReadable = await self.rootPassword(of: cluster) != nil
             let password = isReadable ? try await self.authorities.keepRootPassword(of: cluster) : nil
-            try await self.stores.holdingBackups(of: places, and: options.from) {
-                try await self.restorer.restore(
-                    member, uri, options, places, rootPassword: password, report)
+            try await self.stores.holdingBackups(of: places, and: restoration.from) {
+                try await self.restorer.restore(restoration, places, rootPassword: password, report)
             }
         case .makeAuthority(let ends, let signs):
             try await self.authorities.make(for: cluster, ends: ends, signs: signs)

@@ -377,7 +377,7 @@ extension RestoreRules {
         case .lost:
             return self.act(.retire(member: member, label: "broken-restore"), why: "The restored data has disappeared.")
         case .empty:
-            let action = Action.restore(member: member, uri: restoration.snapshot?.uri, options: restoration.options)
+            let action = Action.restore(restoration)
             if let failure = self.memory.failures[action.retryID], let name = restoration.request {
                 // Other failures may pass, so they end only a restore whose request was deleted.
                 let isWanted = self.input.requests.restores.contains { $0.metadata.name == name && $0.isWanted }
@@ -478,9 +478,8 @@ extension RuleContext {
     func restoration(of choice: RestoreChoice, for restore: EtcdRestore?) -> Restoration {
         let (question, resolved) = (choice.question, choice.resolved)
         var restoration = Restoration(
-            member: "", request: restore?.metadata.name, token: self.newToken(), revision: resolved.revision,
+            member: "", request: restore?.metadata.name, token: self.newToken(), plan: resolved.plan,
             lastSeen: restore == nil ? 0 : self.status.revision)
-        restoration.snapshot = resolved.snapshot.map { .init(uri: $0.uri, sha256: $0.sha256, clusterID: $0.labels.clusterID) }
         restoration.target = restore?.spec.source.target ?? question.target
         // If the staged database is lost, the archive must not be replayed further than the first time.
         if question.replaysArchive, !question.keepsAllWrites { restoration.target = .revision(max(1, resolved.revision)) }
@@ -489,14 +488,6 @@ extension RuleContext {
         if restore?.spec.source.isFenced == false { restoration.sourceEnd = self.sourceEnd }
         restoration.isLossless = self.isLossless(choice, for: restore)
         restoration.recovery = question.options.withoutTimeline
-        restoration.staged = resolved.staged
-        restoration.sizeBytes = resolved.sizeBytes
-        restoration.highestRevision = resolved.highestRevision
-        restoration.writtenBy = resolved.writtenBy
-        restoration.resolved = resolved.meaning
-        restoration.timing = resolved.timing
-        restoration.sources = resolved.sources
-        restoration.omitted = resolved.omitted
         if question.includesLaterWrites, !restoration.isLossless, case let unread = self.unreadSurvivors.map(\.name),
             !unread.isEmpty
         {
@@ -539,25 +530,4 @@ extension MemberProcess {
 extension EtcdRestore {
     /// Whether it is approved, and nobody has deleted it.
     var isWanted: Bool { self.spec.approved && self.metadata.deletionTimestamp == nil }
-}
-
-extension Restoration {
-    fileprivate var options: RestoreOptions {
-        var options = RestoreOptions(token: self.token, sha256: self.snapshot?.sha256)
-        options.snapshotClusterID = self.snapshot?.clusterID ?? self.replacedClusterID ?? ""
-        options.lastSeen = max(self.lastSeen, self.highestRevision)
-        options.target = self.target
-        // The deletion was found when the restore began, and is not searched for again.
-        if case .beforeDelete = self.target { options.target = .revision(self.revision) }
-        options.revision = self.revision
-        options.staged = self.staged
-        options.from = self.from
-        options.keepsRevision = self.isLossless
-        options.keepsAllWrites = self.keepsAllWrites
-        options.sources = self.sources
-        options.recovery = self.recovery
-        options.aside = self.undone
-        options.lostCluster = self.lostCluster.map { RestoreOptions.LostCluster(id: $0, survivors: self.movedAside) }
-        return options
-    }
 }

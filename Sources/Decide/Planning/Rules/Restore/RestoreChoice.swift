@@ -16,7 +16,7 @@ struct RestoreChoice {
             return "the backups and the surviving members' data"
         }
         if self.resolved.usesReplica { return "the warm replica" }
-        return self.resolved.snapshot?.uri ?? self.question.from ?? RestoreOptions.leftovers
+        return self.resolved.snapshot?.uri ?? self.question.from ?? Restoration.leftovers
     }
 }
 

@@ -123,7 +123,7 @@ extension Restoration {
         report.target = self.target
         report.revision = revision
         report.writtenBy = revision == self.revision ? self.writtenBy : nil
-        report.resolved = self.target == .latest ? "" : self.resolved ?? ""
+        report.resolved = self.target == .latest ? "" : self.meaning
         report.timing = self.timing
         report.startRevision = restored?.startRevision ?? 0
         report.sources = restored?.sources ?? self.sources

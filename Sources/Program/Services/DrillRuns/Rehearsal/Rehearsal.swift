@@ -121,10 +121,10 @@ package struct Rehearsal: Sendable {
         request.sourceClusterName = self.cluster
         request.options = self.options
         request.release = EtcdLevel(validating: self.engine.version)
-        request.cancellation = self.cancellation
         return try await blocking { [request] in
             try Output.standard().run { progress throws(RecoveryError) in
-                try Recovery.Restore.run(request, disk: self.access.disk, progress: progress)
+                try Recovery.Restore.run(
+                    request, context: ReadContext(cancellation: self.cancellation), disk: self.access.disk, progress: progress)
             }
         }
     }
