@@ -71,6 +71,22 @@ struct ReplicaHandoverTests {
             self.request(.revision(9), hasSurvivor: false), ReadContext(replicaDirectory: self.files.directory))
     }
 
+    @Test("The replica is a source of its own, alone or with the WAL archive, and stays as it was")
+    func asSource() throws {
+        let before = try self.disk.bytes(of: self.files.database)
+        try self.disk.remove("\(self.backups.path)/s.snapshot")
+        for (others, revision) in [([], 8), ([self.backups.path], 12), ([self.backups.logPath], 14)] as [([String], Int64)] {
+            let report = try Restore.resolve(RestoreRequest(from: [self.files.directory] + others, to: "/out"), disk: self.disk)
+            #expect(report.revision == revision && report.parts.first?.file == self.files.directory)
+            #expect(try !self.disk.list("/").contains { $0.hasPrefix("out") })
+        }
+        #expect(try self.disk.bytes(of: self.files.database) == before)
+
+        var request = RestoreRequest(from: [self.files.directory, self.backups.path], to: "/out")
+        request.timeline = "def"
+        #expect(#expect(throws: RecoveryError.self) { try Restore.resolve(request, disk: self.disk) }?.code == .refused)
+    }
+
     @Test("Without the follower, a preview copies the replica only for writes that it lacks")
     func previewWithoutFollower() throws {
         for (revision, isOutline) in [(7, true), (11, false)] as [(Int64, Bool)] {

@@ -83,6 +83,18 @@ struct RestoreBaseTests {
         #expect(snapshotAlone == ["snapshot"])
     }
 
+    @Test("A result that fails its check is built again from the snapshot, once", arguments: [1, 2])
+    func failedCheck(failures: Int) throws {
+        var checks = 0
+        let result = try? Restore.materialize(
+            self.request, context: self.context, disk: self.disk,
+            check: { file throws(RecoveryError) in
+                checks += 1
+                if checks <= failures { throw RecoveryError(.damaged, file.path, "its keys differ") }
+            })
+        #expect(checks == 2 && result?.report.parts.first?.file == (failures == 1 ? Self.snapshot : nil))
+    }
+
     @Test("An unavailable store is not asked again for another base")
     func unavailableStore() {
         var failure = RecoveryError(.disk, "/b/store", "unavailable")

@@ -25,7 +25,7 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
 
     let host: ModelHost
     let hostName: String
-    let commands = HostRestoreCommands()
+    var commands = HostRestoreCommands()
     let journal: LineageStore
     var now: Timestamp
     var store: LineageStore

@@ -31,6 +31,28 @@ struct RestoreWithoutStoreTests {
         #expect(try model.journal.read().restores.isEmpty && model.data == RestoreModel.original && !model.wasStopped)
     }
 
+    @Test("Files that are named take the place of the member's own data, unless they are another cluster's")
+    func namedFiles() throws {
+        let model = self.model
+        model.commands.fileSources = ["--from", "/s1"]
+        func restore(isApproved: Bool) throws {
+            try model.restore { ($0.members, $0.selection.snapshot, $0.isApproved) = (["cp-1"], "s1", isApproved) }
+        }
+        model.liveUID = "22222222-2222-2222-2222-222222222222"
+        let refusal = #expect(throws: CommandError.self) { try restore(isApproved: true) }
+        #expect(refusal?.message.contains("are of another cluster") == true && !model.wasStopped)
+
+        model.liveUID = RestoreModel.uid
+        let preview = #expect(throws: CommandError.self) { try restore(isApproved: false) }
+        #expect(preview?.message.contains("restore-host --from /s1 --snapshot s1") == true)
+        try restore(isApproved: true)
+        let id = model.data
+        #expect(id != RestoreModel.original && model.lastBuild?.readsOwnData == false)
+        #expect(model.output.contains("restore-host --timeline f1"), "the way back reads the store")
+        try restore(isApproved: true)
+        #expect(model.data == id)
+    }
+
     @Test("A survivor is restored once from its own data, and the store can be told afterwards")
     func survivor() throws {
         let model = self.model

@@ -230,6 +230,6 @@ struct KubectlAliasTests {
         #expect(try DiffCommand.point("file:///a%20b@5") == DiffPoint("/a b", revision: 5))
         let line = ["restore-files", "--from", "file:///a%20b", "--from", "c", "--data-dir", "d"]
         let restore = try #require(try Quorate.parseAsRoot(line) as? RestoreFiles)
-        #expect(try restore.files.request(from: restore.from, to: .latest).input.paths == ["/a b", "c"])
+        #expect(try restore.files.request(from: restore.sources.from, to: .latest).input.paths == ["/a b", "c"])
     }
 }

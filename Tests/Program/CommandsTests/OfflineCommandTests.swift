@@ -65,14 +65,14 @@ struct OfflineCommandTests {
     func restore() throws {
         let parsed = try Quorate.parseAsRoot(["restore-files", "--from", "a", "--data-dir", "c", "--before-delete", #"k\x00"#])
         let restore = try #require(parsed as? RestoreFiles)
-        let request = try restore.files.request(from: restore.from, to: restore.moment.target)
+        let request = try restore.files.request(from: restore.sources.from, to: restore.moment.target)
         #expect(request.target == .beforeDelete("k\\x00"))
         #expect(request.bump == .fromEvidence && request.marksCompacted)
         #expect(request.cluster.members.map(\.peerURLs) == [["http://localhost:2380"]])
         let plain = try #require(
             try Quorate.parseAsRoot(["restore-files", "--from", "a", "--data-dir", "c", "--bump-revision", "0"])
                 as? RestoreFiles)
-        #expect(try plain.files.request(from: plain.from, to: plain.moment.target).marksCompacted == false)
+        #expect(try plain.files.request(from: plain.sources.from, to: plain.moment.target).marksCompacted == false)
     }
 
     @Test(

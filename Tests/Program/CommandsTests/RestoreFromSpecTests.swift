@@ -71,6 +71,21 @@ struct RestoreFromSpecTests {
         #expect(try RealDisk().stat("\(directory.path)/restored.db") != nil)
     }
 
+    @Test("restore-host tells a store from the other sources")
+    func hostSources() throws {
+        let disk = SimulatedDisk(seed: 1)
+        for path in ["/m1/member", "/spool/archive", "/store/archive", "/new/archive"] { try disk.makeDirectory(path) }
+        for path in ["/store/a.snapshot", "/etcd.db"] { try disk.replace(path, with: [0]) }
+        func sort(_ paths: String...) throws -> HostSources { try HostSources(paths, stores: ["/new"], disk: disk) }
+        let files = try sort("/etcd.db", "/m1", "/spool", "s3://b/c/a.snapshot")
+        #expect(files.store == nil && files.files.count == 4 && files.label == "etcd.db")
+        for store in ["/store", "/new", "/unmounted", "s3://b/c"] {
+            let both = try sort("/spool", store)
+            #expect(both.store == store && both.files == ["/spool"] && both.label == nil)
+        }
+        #expect(throws: CommandError.self) { try sort("/store", "s3://b/c") }
+    }
+
     @Test("The other commands read only the spec's cluster in its stores")
     func otherCommands() throws {
         let directory = try TemporaryDirectory()

@@ -190,6 +190,7 @@ struct RestoreBuilder {
 
     private func sources(named path: String, _ target: RestoreTarget) throws -> Sources {
         if let store = try self.store(at: path) { return Sources(all: [.backups(store)], isWholeStore: true) }
+        if ReplicaFiles(path, disk: self.disk).isReplica { return Sources(all: [.path(path)], named: path) }
         if let manifest = try SnapshotManifest.beside(path, disk: self.disk) {
             let store = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
             var backups = self.places.backupSource([manifest], current: nil)

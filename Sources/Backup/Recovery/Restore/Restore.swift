@@ -106,16 +106,20 @@ package enum Restore {
         let writer = try DataDirectoryWriter(request.dataDirectory, disk: disk)
         var target = request.target
         if planted(.restoreStopsEarly), case .revision(let revision) = target, revision > 1 { target = .revision(revision - 1) }
+        var input = request.input
+        let replica = try ReplicaSource(in: &input, beside: request.dataDirectory, disk: disk)
+        defer { replica?.remove() }
         var built: BuiltState
         do throws(RecoveryError) {
             built = try HistoryReader(
-                request.input, context: context, scratch: request.dataDirectory, disk: disk, progress: progress
+                input, context: context, scratch: request.dataDirectory, disk: disk, progress: progress
             )
             .build(target)
         } catch {
             try? writer.abandon()
-            throw error
+            throw replica?.alias.named(error) ?? error
         }
+        replica?.describe(in: &built.report)
         if planted(.restoreStopsEarly), case .revision(let revision) = request.target {
             (built.report.target, built.report.revision) = (request.target, revision)
         }

@@ -150,7 +150,7 @@ extension HostRestore {
             isStaged: self.options.isApproved, etcd: host.etcd, lastSeen: situation.live.revision,
             isServing: situation.live.hasQuorum)
         if alone, !situation.live.hasQuorum, selection.target == .latest, selection.snapshot == nil,
-            !self.options.allowsOtherCluster,
+            !self.options.allowsOtherCluster, !self.readsFiles,
             let member = try host.lastUsedData(), let id = self.io.clusterID(of: member),
             let backedUp = self.revisionRequired(ofOwnData: id, situation)
         {
@@ -165,7 +165,7 @@ extension HostRestore {
                 self.io.note("This member's own data cannot be used: \(error)")
             }
         }
-        guard self.source.store.outage == nil else {
+        guard self.source.store.outage == nil || self.readsFiles else {
             throw StoreRequired(message: "This restore needs its backups, because it cannot use this member's own data.")
         }
         // The snapshot is the reference. A first host's replica may be why nobody could join its last attempt, and hosts that are
@@ -229,7 +229,8 @@ extension HostRestore {
     /// A restore to the latest point is fixed when its first host records it, while the old cluster may go on.
     private func writesLostByJoining(_ plan: Plan) -> [String] {
         let (situation, revision) = (plan.situation, plan.data.revision)
-        guard let joined = situation.lineage.record.restores.last, joined.clusterID == plan.data.clusterID, joined.isToLatest
+        guard let joined = situation.lineage.record.restores.last, joined.clusterID == plan.data.clusterID, joined.isToLatest,
+            !self.readsFiles
         else { return [] }
         let backedUp = joined.replacedClusterID.flatMap { self.source.lastRevision(continuedBy: situation.host.name, of: $0) }
         // A member that is restored already reports the bumped revision.

@@ -207,7 +207,8 @@ extension HostRestore {
     func checkOrigin(
         of data: RestoredMember, _ contents: RestoredContents, _ situation: Situation
     ) throws(CommandError) -> [String] {
-        guard situation.lineage.store.outage == nil else { return [] }
+        let hasStore = situation.lineage.store.outage == nil
+        guard hasStore || self.readsFiles else { return [] }
         let built = ClusterFingerprint(clusterID: data.clusterID, kubeSystem: contents.kubeSystem).kubeSystemUID
         // A member's own data says nothing about the backups that it is to continue.
         let (own, restored) =
@@ -233,7 +234,7 @@ extension HostRestore {
         } else if let key, let then {
             if key == then || key == stored(at: nil) { return [] }
             evidence = "\(path) differs from the one in the backups"
-        } else if let id = situation.clusterID, self.source.timeline(of: id) == nil,
+        } else if hasStore, let id = situation.clusterID, self.source.timeline(of: id) == nil,
             !situation.lineage.record.restores.contains(where: { $0.clusterID == id })
         {
             evidence = "none of them is of this host's etcd cluster \(id)"
@@ -243,7 +244,7 @@ extension HostRestore {
         guard self.options.allowsOtherCluster else {
             throw CommandError(
                 .unsafe,
-                "the backups in \(self.source.store.path) are of another cluster: \(evidence). Nothing was changed. Check "
+                "the backups in \(self.readsFiles ? "--from" : self.source.store.path) are of another cluster: \(evidence). Nothing was changed. Check "
                     + "--from. To replace this host's cluster with that data anyway, add --allow-other-cluster")
         }
         return ["the backups are of another cluster: \(evidence). This host keeps its own CAs and service-account key"]

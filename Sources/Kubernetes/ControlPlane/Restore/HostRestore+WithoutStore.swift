@@ -2,8 +2,11 @@ internal import Backups
 internal import Platform
 
 // Restores a single survivor from its own data while the backup store is left out. Hosts that are to form one cluster need the
-// same data, which only a store has.
+// same data: a store, or the same files.
 extension HostRestore {
+    /// Whether `--from` names data besides the store's.
+    var readsFiles: Bool { !self.source.commands.fileSources.isEmpty }
+
     /// Refuses to begin a second cluster. Without the store's record, only the other hosts can tell of a first one.
     /// - Parameter others: What the members that are left out report.
     func requireNoQuorum(among others: LiveCluster, _ situation: Situation) throws(CommandError) {
@@ -39,9 +42,10 @@ extension HostRestore {
     /// What the store would have shown; nothing if it is used.
     func skippedChecks(_ situation: Situation) -> [String] {
         guard situation.lineage.store.outage != nil else { return [] }
+        let (holder, data) = self.readsFiles ? ("the files", "the files' data") : ("this member", "this member's data")
         return [
-            "whether \(situation.lineage.store.path) has later writes than this member. If so, they are kept there",
-            "whether this member's data is of the cluster that the store has the backups of",
+            "whether \(situation.lineage.store.path) has later writes than \(holder). If so, they are kept there",
+            "whether \(data) is of the cluster that the store has the backups of",
             "whether the cluster runs, or has been restored, on hosts that this one cannot reach or does not know. Make sure "
                 + "that etcd stays off on all other hosts: this host takes the backups over even if the old cluster runs",
         ]

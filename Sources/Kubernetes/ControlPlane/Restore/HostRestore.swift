@@ -110,7 +110,10 @@ package struct HostRestore {
 
     /// An approved `restore-host` command for the same backups.
     func command(_ flags: [String]) -> String {
-        shellCommand(self.source.commands.restoreHost + flags + self.options.sharedFlags + ["--approve"])
+        shellCommand(
+            self.source.commands.restoreHost + self.source.commands.fileSources + flags + self.options.sharedFlags + [
+                "--approve"
+            ])
     }
 
     var rollbackNotice: String {

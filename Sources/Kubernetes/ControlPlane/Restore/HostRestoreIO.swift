@@ -87,6 +87,8 @@ package struct StoreRequired: Error {
 /// The words of commands that reach the same backups, with their access flags.
 package struct HostRestoreCommands: Sendable {
     package var restoreHost = ["sudo", "quorate", "restore-host"]
+    /// The flags that name sources besides the store. Only a command that repeats or joins this restore has them.
+    package var fileSources: [String] = []
     package var restoreFiles = ["sudo", "quorate", "restore-files"]
     package var rehearse = ["sudo", "quorate", "rehearse"]
     package var protect = ["sudo", "quorate", "protect"]

@@ -9,6 +9,8 @@ package struct StoredControlPlane: HostRestoreSource {
     package var commands = HostRestoreCommands()
     /// Where this host's controller keeps a warm replica of the store; nil if it keeps none.
     package var replicaDirectory: String?
+    /// What `--from` has named.
+    package var sources = HostSources()
     /// Nil if the store is left out.
     private let offline: OfflineStore?
     private let access: BackupAccess
@@ -25,7 +27,7 @@ package struct StoredControlPlane: HostRestoreSource {
         self.chosenTimeline = timeline
     }
 
-    /// For a store that is left out. Only a member's own data can be restored.
+    /// For a store that is left out. Only a member's own data, or files that were named, can be restored.
     package init(without store: LineageStore, access: BackupAccess) {
         self.store = store
         self.offline = nil
@@ -50,7 +52,7 @@ package struct StoredControlPlane: HostRestoreSource {
     /// The snapshots without those that would be a newer base than the selected one, and the timeline to restore.
     private func backups(for selection: HostRestoreOptions.Selection, _ access: BackupAccess) throws -> (BackupSource, String?)
     {
-        guard self.offline != nil else { return (self.listed, nil) }
+        guard self.offline != nil, self.sources.label == nil else { return (self.listed, selection.recovery.timeline) }
         var source = try Self.list(self.store.path, access)
         guard let pinned = selection.snapshot else { return (source, selection.recovery.timeline) }
         guard let place = source.snapshots.firstIndex(where: { $0.name == pinned }) else {
@@ -104,13 +106,17 @@ package struct StoredControlPlane: HostRestoreSource {
         var isBuilt = false
         defer { if !isBuilt { try? disk.deleteTree(scratch) } }
         let copy = "\(scratch)/copy"
+        let label = build.readsOwnData ? nil : self.sources.label
+        var input = HistoryInput(build.readsOwnData ? [copy] : self.sources.files)
+        let readsStore = !build.readsOwnData && label == nil
+        if readsStore { input.sources.append(.backups(source)) }
+        input.requiresDatabase = !build.readsOwnData && !self.sources.files.isEmpty
         var request = RestoreRequest(
-            HistoryInput(sources: [build.readsOwnData ? .path(copy) : .backups(source)]), to: "\(scratch)/data",
-            target: selection.target, cluster: cluster,
+            input, to: "\(scratch)/data", target: selection.target, cluster: cluster,
             bump: selection.bump.map { .by($0) } ?? .fromEvidence)
         request.options = selection.recovery
         request.timeline = build.readsOwnData ? nil : timeline
-        let mayUseReplica = build.mayUseReplica && !build.readsOwnData && !self.skipsSnapshot(selection)
+        let mayUseReplica = build.mayUseReplica && readsStore && !self.skipsSnapshot(selection)
         let context = ReadContext(replicaDirectory: mayUseReplica ? self.replicaDirectory : nil)
         request.release = build.etcd?.version
         request.lastSeen = max(build.lastSeen, self.listed.snapshots.map(\.contents.reached).max() ?? 0)
@@ -133,8 +139,8 @@ package struct StoredControlPlane: HostRestoreSource {
         data.bump = report.bump
         data.isFromReplica = report.usesBuiltDatabase
         data.writtenBy = report.writtenBy
-        data.snapshot = report.snapshot?.name
-        data.timeline = report.snapshot?.labels.clusterID
+        data.snapshot = label ?? report.snapshot?.name
+        data.timeline = readsStore ? report.snapshot?.labels.clusterID : nil
         data.summary = Self.describe(report, of: build)
         return data
     }
@@ -145,7 +151,7 @@ package struct StoredControlPlane: HostRestoreSource {
         let fields = [
             ("Lost", ["any writes after revision \(report.revision)"] + report.omitted),
             ("Up to", [RestoreView.recoveryPoint(report.revision, report.writtenBy)]),
-            ("From", report.snapshot == nil ? own : replica + report.parts.map { "\($0.file): \($0.what)" }),
+            ("From", build.readsOwnData ? own : replica + report.parts.map { "\($0.file): \($0.what)" }),
             ("Notes", report.notes),
         ]
         return fields.flatMap { RestoreView.field($0.0, $0.1) }

@@ -3,6 +3,7 @@ internal import Backups
 internal import Client
 internal import Glibc
 internal import Platform
+internal import Recovery
 internal import Runtimes
 internal import Services
 
@@ -13,6 +14,8 @@ struct Rehearse: AsyncParsableCommand {
         discussion: """
             Only reads the store, so read-only credentials are enough. It changes no cluster, and a store needs no controller. The \
             scratch cluster has one member, listens on 127.0.0.1, and keeps its data in TMPDIR, which needs space for it.
+
+            --from can be repeated, and takes the same sources as in `quorate restore-files`. They are added to the argument's.
 
             If the store has a control plane's host files, as after quorate protect, this rehearses the loss of all hosts: it \
             also checks the stored CAs and keys, and decrypts every Secret. It needs the identity, but not root. With \
@@ -26,6 +29,7 @@ struct Rehearse: AsyncParsableCommand {
               quorate rehearse orders
               quorate rehearse s3://backups/default/orders
               quorate rehearse /srv/backups/orders --to-time 2026-11-22T14:03:22Z
+              quorate rehearse --from snapshot.db --from ./data/m1
               quorate rehearse /srv/backups/orders --etcd-version 3.5 -o json
               quorate rehearse s3://backups/default/control-plane --identity key.txt
               quorate rehearse /mnt/backups --identity key.txt \\
@@ -37,6 +41,7 @@ struct Rehearse: AsyncParsableCommand {
         transform: { try Files.local($0) })
     var store: String?
 
+    @OptionGroup var sources: RestoreSourceOptions
     @OptionGroup(title: "Restore target") var moment: RestoreTargetOptions
 
     @Option(
@@ -67,7 +72,9 @@ struct Rehearse: AsyncParsableCommand {
     @OptionGroup var server: ServerOptions
 
     func validate() throws {
-        if self.store == nil, self.keyring.spec == nil { throw ValidationError("Give a cluster, a backup store, or --spec.") }
+        if self.store == nil, self.sources.from.isEmpty, self.keyring.spec == nil {
+            throw ValidationError("Give a cluster, a backup store, --from or --spec.")
+        }
         if let etcdVersion, EtcdLevel(validating: etcdVersion).map({ $0 >= EtcdLevel(3, 4) && $0.major == 3 }) != true {
             throw ValidationError("--etcd-version must be 3.4 or later, such as 3.5, not \"\(etcdVersion)\".")
         }
@@ -87,15 +94,28 @@ struct Rehearse: AsyncParsableCommand {
             defer { cleanUp() }
             let engine = EngineChoice(
                 type: command.etcdVersion == nil ? .native : .etcd, version: command.etcdVersion ?? "3.5", binaryDirectory: nil)
-            let (access, store, cluster) = try await command.keyring.open(command.store, server: command.server)
-            let name = try await blocking { try command.sourceCluster ?? cluster ?? access.ownCluster(in: [store]) }
+            let (access, input) = try await command.openSources()
             let rehearsal = Rehearsal(
-                store: store, cluster: name, target: command.moment.target, options: command.moment.options,
-                engine: engine, access: access, encryption: encryption, apiServer: apiServer)
+                input, target: command.moment.target, engine: engine, access: access, encryption: encryption,
+                apiServer: apiServer)
             let report = try await rehearsal.run(in: directory)
             let output = Output.standard()
             output.print(report.lines(style: output.terminal.style), or: report.node, as: command.document.format)
         }
+    }
+
+    /// The argument and each `--from`. The store of `--spec` is only the default.
+    private func openSources() async throws -> (BackupAccess, HistoryInput) {
+        let usesStore = self.store != nil || self.sources.from.isEmpty
+        let named = usesStore ? try await self.keyring.open(self.store, server: self.server) : nil
+        let access = try named?.access ?? self.keyring.open()
+        let paths = try [named?.path].compactMap(\.self) + self.sources.from.map { access.path(of: try Files.local($0)) }
+        let known = self.sourceCluster ?? named?.cluster
+        var input = HistoryInput(paths)
+        input.sourceClusterName = try await blocking { try known ?? access.ownCluster(in: paths) }
+        input.options = self.moment.options
+        input.requiresDatabase = true
+        return (access, input)
     }
 
     /// A name without a slash is searched on the `PATH`.

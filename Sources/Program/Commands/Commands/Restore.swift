@@ -11,6 +11,8 @@ struct Restore: ControllerCommand {
             After a quorum loss, everything that remains is restored. A cluster that has quorum needs a target or --from if its \
             WAL archive has writes that the newest snapshot lacks. With --to-end, it loses no acknowledged write.
 
+            --from names one source instead of the cluster's own store and members. It also takes a snapshot's name.
+
             Without --approve, the controller tests the restore on a copy or on the warm replica. The command prints what \
             will be lost, the plan and how to approve it, and exits with code 3. -o wide adds whole paths and the snapshot's \
             hash. A preview changes and blocks nothing; --cancel withdraws it.
@@ -65,13 +67,7 @@ struct Restore: ControllerCommand {
     @Flag(name: .long, help: "Restore everything: the newest snapshot, the WAL archive, and the members' last writes.")
     var toEnd = false
 
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "A snapshot or its name, a backup store or a copy of it, or data that an earlier restore moved aside. The "
-                + "default is the cluster's own store.",
-            valueName: "uri"), completion: .file())
-    var from: [String] = []
+    @OptionGroup var sources: RestoreSourceOptions
 
     @Flag(name: .long, help: "Promote a standby. It is refused on any other cluster.")
     var promote = false
@@ -97,10 +93,12 @@ struct Restore: ControllerCommand {
         guard self.name != nil else {
             throw ValidationError("Give a cluster's name. To restore files without a controller: quorate restore-files")
         }
-        guard self.from.count < 2 else {
-            throw ValidationError("A cluster is restored from one snapshot; give --from once.")
+        guard self.sources.from.count < 2 else {
+            throw ValidationError(
+                "Give --from once. Without it, the restore combines the backups, the spool, the replica and the members' data. To "
+                    + "combine other sources, first make one snapshot of them:  quorate restore-files --snapshot-file FILE")
         }
-        if self.server.meansOperator, let path = self.from.first, !path.contains(":/"),
+        if self.server.meansOperator, let path = self.sources.from.first, !path.contains(":/"),
             path.contains("/") || (try? RealDisk().stat(path)) != nil || path.hasSuffix(".db")
         {
             throw ValidationError(
@@ -115,11 +113,11 @@ struct Restore: ControllerCommand {
         if self.keys.isGiven, self.moment.timeline != nil {
             throw ValidationError("--timeline and --prefix cannot be combined. Choose the timeline with --to-time.")
         }
-        if self.toEnd, self.moment.target != .latest || !self.from.isEmpty || self.keys.isGiven {
+        if self.toEnd, self.moment.target != .latest || !self.sources.from.isEmpty || self.keys.isGiven {
             throw ValidationError("--to-end cannot be combined with another target, --from or --prefix.")
         }
         let hasTarget = self.toEnd || self.moment.target != .latest || self.moment.timeline != nil
-        let hasSource = !self.from.isEmpty || hasTarget || self.keys.isGiven
+        let hasSource = !self.sources.from.isEmpty || hasTarget || self.keys.isGiven
         try self.takeBack.validate(hasSource: hasSource, isOrder: self.plan != nil || self.approve)
         try self.requirePlanAlone()
     }
@@ -138,11 +136,11 @@ struct Restore: ControllerCommand {
 
     func run(in context: Context) async throws {
         // A word is a snapshot's name, unless a file has it.
-        if let name = self.from.first, !name.contains("/"), (try? RealDisk().stat(name)) == nil {
+        if let name = self.sources.from.first, !name.contains("/"), (try? RealDisk().stat(name)) == nil {
             let report = try await context.client.backups(of: self.cluster)
             if let row = report.snapshot(named: name) {
                 var command = self
-                command.from = [row.uri]
+                command.sources.from = [row.uri]
                 return try await command.run(in: context)
             }
             if !self.server.meansOperator, !report.isStoreUnreadable, name.hasPrefix("\(self.cluster)-"), !name.contains(".") {
@@ -153,11 +151,11 @@ struct Restore: ControllerCommand {
                 throw CommandError(.failed, "\(self.cluster) has no snapshot \(name). \(list)\(copies.joined())")
             }
         }
-        if self.server.meansOperator, let name = self.from.first, !name.contains(":/") {
+        if self.server.meansOperator, let name = self.sources.from.first, !name.contains(":/") {
             throw CommandError(.usage, "\(self.cluster) has no snapshot \(name). \(Self.localFileRefusal)")
         }
         if self.keys.isGiven {
-            let (from, server) = (self.from.first, self.server)
+            let (from, server) = (self.sources.from.first, self.server)
             return try await UndeleteCommand(
                 options: self.keys, cluster: self.cluster, from: from, moment: self.moment, isApproved: self.approve,
                 server: server, plan: self.planID, format: self.format
@@ -215,7 +213,7 @@ struct Restore: ControllerCommand {
     }
 
     private var source: RestoreSource {
-        var source = RestoreSource(from: self.from.first.map(RestoreSource.uri), target: self.moment.target)
+        var source = RestoreSource(from: self.sources.from.first.map(RestoreSource.uri), target: self.moment.target)
         source.isUndo = self.takeBack.undo
         source.isEndOfArchive = self.toEnd
         source.isFenced = self.fenced

@@ -8,9 +8,9 @@ struct RestoreFiles: AsyncParsableCommand {
             Needs neither a controller nor a running etcd. etcd and `quorate member` start from the directory as a new cluster.
 
             --from can be repeated, in any order. It takes snapshots, databases, data directories, directories of *.wal files, \
-            and backup stores with their WAL archives. The restore starts from the newest database at or before the target, \
-            and replays the WAL that reaches furthest. The sources are not changed. A report is printed, and written next to \
-            the directory. It says whether authentication is enabled in the restored data.
+            spools, warm replicas, and backup stores with their WAL archives. The restore starts from the newest database at or \
+            before the target, and replays the WAL that reaches furthest. The sources are not changed. A report is printed, and \
+            written next to the directory. It says whether authentication is enabled in the restored data.
 
             The revision is bumped well past any that the sources show, and the gap is marked as compacted, so that no watch \
             resumes from a revision that now means something else. Leases keep their remaining TTL.
@@ -54,12 +54,7 @@ struct RestoreFiles: AsyncParsableCommand {
                 --data-dir ./new --bump-revision 0
             """)
 
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "A file or directory of etcd, as a path or a file:// or s3:// URI. Can be repeated.", valueName: "path"),
-        completion: .file())
-    var from: [String] = []
+    @OptionGroup var sources: RestoreSourceOptions
 
     @Option(name: .shortAndLong, help: .format)
     var output: DocumentFormat?
@@ -68,12 +63,12 @@ struct RestoreFiles: AsyncParsableCommand {
     @OptionGroup(title: "The new data directory or snapshot file") var files: RestoreFileOptions
 
     func validate() throws {
-        try self.files.validate(sources: self.from)
+        try self.files.validate(sources: self.sources.from)
     }
 
     func run() async throws {
         var files = self.files
         files.format = self.output
-        try await files.run(from: self.from, to: self.moment)
+        try await files.run(from: self.sources.from, to: self.moment)
     }
 }

@@ -29,19 +29,21 @@ struct RestoreHost: AsyncParsableCommand {
             On a new host, it unpacks the CAs and keys, writes the data directory, and prints the `kubeadm init` command. It \
             refuses while another host still writes the backups. To test a recovery, use `quorate rehearse`.
 
-            The backup store is that of the spec in /etc/quorate, unless --from or --spec names one.
+            The backup store is that of the spec in /etc/quorate, unless --from or --spec names one. --from can be \
+            repeated, and takes the same sources as in `quorate restore-files`. If it names no store, the data comes from those \
+            files alone, and every host needs them. With --members, the spec's store may then be down.
 
             Examples:
               sudo quorate restore-host --to-time 2026-11-22T14:03:22Z
               sudo quorate restore-host --to-time 10m --approve
               sudo quorate restore-host --members cp-1 --approve
+              sudo quorate restore-host --from snapshot.db --members cp-1
               sudo quorate restore-host --undo
               sudo quorate restore-host --from s3://backups/default/control-plane \\
                   --s3-credentials credentials --identity key.txt
             """)
 
-    @Option(name: .long, help: ArgumentHelp("The backup store: a directory or an s3:// URI.", valueName: "store"))
-    var from: String?
+    @OptionGroup var sources: RestoreSourceOptions
 
     @Option(
         name: .long,
@@ -79,7 +81,9 @@ struct RestoreHost: AsyncParsableCommand {
     @OptionGroup(title: "In printed commands, so that every host restores the same data") var pins: RestorePins
 
     func validate() throws {
-        if self.undo, self.from != nil || self.members != nil || self.moment.target != .latest || self.pins.snapshot != nil {
+        if self.undo,
+            !self.sources.from.isEmpty || self.members != nil || self.moment.target != .latest || self.pins.snapshot != nil
+        {
             throw ValidationError("--undo takes no source, target or members.")
         }
         if self.newRestore, self.undo || self.pins.clusterID != nil {
@@ -121,19 +125,24 @@ struct RestoreHost: AsyncParsableCommand {
     ///   - protected: The clusters in `/etc/quorate`.
     ///   - member: The name of this host's member; nil on a new host.
     private func restore(_ protected: [ClusterPaths], member: String?) throws {
-        let (path, access) = try self.locate(protected)
-        if let member, self.options.recoversOnly(member), self.from == nil,
+        let named = try self.named(protected)
+        let (path, access) = try self.locate(named, protected)
+        // Without the store, nothing may tell which members the cluster has.
+        let namesMembers = self.members != nil || self.pins.initialCluster != nil
+        if let member, named.store == nil, named.files.isEmpty ? self.options.recoversOnly(member) : namesMembers,
             protected.contains(where: { $0.backups.path == path })
         {
             return try self.restoreSurvivor(path, access, protected)
         }
         var notice = "Waiting for the backup store \(path), which can take minutes."
         if let member, protected.count == 1 {
-            let command = shellCommand(HostRestoreCommands().restoreHost + ["--members", member])
-            notice += " Without it, one survivor of a quorum loss can be restored from its own data:\n  \(command)"
+            let files = named.files.flatMap { ["--from", $0] }
+            let command = shellCommand(HostRestoreCommands().restoreHost + files + ["--members", member])
+            let data = files.isEmpty ? "one survivor of a quorum loss can be restored from its own data" : "name the members"
+            notice += " Without it, \(data):\n  \(command)"
         }
         let source = try LocalRestoreIO.noting(notice) { try self.open(path, access, protected) }
-        try self.restore(from: source, protected)
+        try self.restore(from: source, access, protected)
     }
 
     /// Leaves out a store whose record cannot be read, and waits for it only if the member's own data cannot be used.
@@ -154,22 +163,25 @@ struct RestoreHost: AsyncParsableCommand {
                 cause = String(error.message.prefix { $0 != "\n" })
             }
         }
-        if let opened { return try self.restore(from: opened, protected) }
+        if let opened { return try self.restore(from: opened, access, protected) }
         let io = LocalRestoreIO()
         io.note("The backup store \(path) is left out: \(cause)")
-        var source = StoredControlPlane(without: store.leftOut(because: cause), access: access)
-        source.commands = self.commands(for: source.store, access)
-        do { try self.restore(from: source, protected) } catch let need as StoreRequired {
+        let source = StoredControlPlane(without: store.leftOut(because: cause), access: access)
+        do { try self.restore(from: source, access, protected) } catch let need as StoreRequired {
             io.note("\(need.message)\nTrying the store again, which can take minutes")
-            try self.restore(from: try self.open(path, access, protected), protected)
+            try self.restore(from: try self.open(path, access, protected), access, protected)
         }
     }
 
-    private func restore(from source: StoredControlPlane, _ protected: [ClusterPaths]) throws {
+    private func restore(from source: StoredControlPlane, _ access: BackupAccess, _ protected: [ClusterPaths]) throws {
         let named = protected.filter { $0.cluster.name == source.store.cluster }
         let only = protected.count == 1 ? protected[0] : nil
         let own = named.first { $0.backups.path == source.store.path } ?? named.first ?? only
-        try HostRestore(self.options, from: source, destination: own.map(Self.store), io: LocalRestoreIO()).run()
+        var (source, options) = (source, self.options)
+        source.sources = try self.named(protected)
+        source.commands = self.commands(for: source.store, source.sources, access)
+        options.selection.snapshot = options.selection.snapshot ?? source.sources.label
+        try HostRestore(options, from: source, destination: own.map(Self.store), io: LocalRestoreIO()).run()
     }
 
     private var options: HostRestoreOptions {
@@ -213,14 +225,23 @@ struct RestoreHost: AsyncParsableCommand {
             + keyring.words + ["--approve"]
     }
 
-    /// Which store to restore from, and how to reach it. It is not read yet.
-    private func locate(_ protected: [ClusterPaths]) throws(CommandError) -> (path: String, access: BackupAccess) {
-        let given = try self.from.map(Files.local)
+    private func named(_ protected: [ClusterPaths]) throws(CommandError) -> HostSources {
+        try HostSources(try self.sources.from.map(Files.local), stores: protected.map(\.backups.path), disk: RealDisk())
+    }
+
+    /// Which store has the record of restores, and how to reach it. It is not read yet.
+    private func locate(
+        _ named: HostSources, _ protected: [ClusterPaths]
+    ) throws(CommandError) -> (path: String, access: BackupAccess) {
+        let given = named.store
         let matching = protected.filter { given == nil || $0.backups.path == given }
         let access = try self.keyring.open(fallback: matching.count == 1 ? matching[0] : nil)
         guard let path = given ?? access.store else {
-            throw CommandError(
-                .usage, "\(ProtectionService.directory) does not name one backup store: add --from s3://BUCKET/PREFIX")
+            let remedy =
+                named.files.isEmpty
+                ? "add --from s3://BUCKET/PREFIX"
+                : "add --spec FILE. Without any store, quorate restore-files --snapshot-file prints the steps of a restore"
+            throw CommandError(.usage, "\(ProtectionService.directory) does not name one backup store: \(remedy)")
         }
         return (path, access)
     }
@@ -237,7 +258,6 @@ struct RestoreHost: AsyncParsableCommand {
                 protected.first {
                     $0.backups.path == path && (try? RealDisk().stat($0.replicaDirectory)) != nil
                 }?.replicaDirectory
-            source.commands = self.commands(for: source.store, access)
             return source
         } catch {
             guard error.status == .failed else { throw error }
@@ -245,13 +265,15 @@ struct RestoreHost: AsyncParsableCommand {
         }
     }
 
-    func commands(for store: LineageStore, _ access: BackupAccess) -> HostRestoreCommands {
+    func commands(for store: LineageStore, _ named: HostSources, _ access: BackupAccess) -> HostRestoreCommands {
         var (commands, explicit) = (HostRestoreCommands(), self)
         // Not every host has the identity in its spec.
         explicit.keyring.identity = access.identityFiles
-        commands.restoreHost += (self.from.map { ["--from", $0] } ?? []) + explicit.keyring.words
+        commands.restoreHost += (named.store.map { ["--from", $0] } ?? []) + explicit.keyring.words
+        commands.fileSources = named.files.flatMap { ["--from", $0] }
         commands.files =
-            access.identityFiles + [self.keyring.spec, self.keyring.s3Cacert, self.keyring.s3Credentials].compactMap(\.self)
+            named.files.filter { !SnapshotLocation.isInBucket($0) } + access.identityFiles
+            + [self.keyring.spec, self.keyring.s3Cacert, self.keyring.s3Credentials].compactMap(\.self)
         // The other commands do not take the bucket's settings from a spec in /etc/quorate.
         if self.keyring.spec == nil { explicit.keyring.copy = nil }
         explicit.keyring.s3Endpoint = access.bucketSettings.flatMap { $0.endpoint.isEmpty ? nil : $0.endpoint }
@@ -265,8 +287,9 @@ struct RestoreHost: AsyncParsableCommand {
         case .time(let time): target += ["--to-time", time.rfc3339]
         case .beforeDelete(let key): target += ["--before-delete", key]
         }
-        commands.rehearse += [path] + explicit.keyring.words + target
-        commands.restoreFiles += ["--from", path] + explicit.keyring.words + target
+        let stores = named.label == nil ? [path] : []
+        commands.rehearse += stores + commands.fileSources + explicit.keyring.words + target
+        commands.restoreFiles += stores.flatMap { ["--from", $0] } + commands.fileSources + explicit.keyring.words + target
         commands.protect = explicit.protectCommand(store: path, name: store.cluster)
         return commands
     }

@@ -59,12 +59,14 @@ extension Rehearsal {
         return result
     }
 
-    /// Nil if the source is a single snapshot, has no host files, or there is no identity to read them with.
+    /// Nil if no source is a store with the cluster's host files, or there is no identity to read them with.
     private func hostFiles(for restored: RestoreReport, where isAcceptable: (HostFiles) -> Bool) throws -> HostFiles? {
         guard let name = restored.snapshot?.labels.cluster, !name.isEmpty, !self.access.identities.isEmpty,
-            try self.access.disk.stat(self.store)?.isDirectory == true
+            let store = try self.input.paths.first(where: { path in
+                try BackupSource(store: path, disk: self.access.disk)?.clusterNames.contains(name) == true
+            })
         else { return nil }
-        return try OfflineStore(self.store, self.access.opener).hostFiles(
+        return try OfflineStore(store, self.access.opener).hostFiles(
             of: name, at: restored.writtenBy, self.access.identities, isComplete: isAcceptable)
     }
 

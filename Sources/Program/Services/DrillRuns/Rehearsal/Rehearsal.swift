@@ -3,16 +3,13 @@ package import Client
 internal import EtcdWire
 internal import Network
 package import Platform
-internal import Recovery
+package import Recovery
 package import Runtimes
 
-/// Restores a backup store into a scratch cluster of one member, checks that it serves the data, and removes it.
+/// Restores backups into a scratch cluster of one member, checks that it serves the data, and removes it.
 package struct Rehearsal: Sendable {
-    package let store: String
-    /// Whose backups to use, if clusters share the store.
-    let cluster: String?
-    package let target: RestoreTarget
-    let options: RecoveryOptions
+    let input: HistoryInput
+    let target: RestoreTarget
     let engine: EngineChoice
     /// Reads the store.
     let access: BackupAccess
@@ -28,13 +25,11 @@ package struct Rehearsal: Sendable {
     private static let startTimeout: Duration = .seconds(600)
 
     package init(
-        store: String, cluster: String?, target: RestoreTarget, options: RecoveryOptions, engine: EngineChoice,
-        access: BackupAccess, encryption: EncryptionConfiguration?, apiServer: String?
+        _ input: HistoryInput, target: RestoreTarget, engine: EngineChoice, access: BackupAccess,
+        encryption: EncryptionConfiguration?, apiServer: String?
     ) {
-        self.store = store
-        self.cluster = cluster
+        self.input = input
         self.target = target
-        self.options = options
         self.engine = engine
         self.access = access
         self.encryption = encryption
@@ -74,7 +69,8 @@ package struct Rehearsal: Sendable {
         let clientURL = place.clientURL.replacing("http://", with: "https://")
         let peerURL = place.peerURL.replacing("http://", with: "https://")
         let restored = try await self.restore(into: place.dataDirectory, peerURL: peerURL)
-        var report = RehearsalReport(store: self.store, restored: restored, restoreTime: clock.uptime() - start)
+        var report = RehearsalReport(
+            store: self.input.paths.joined(separator: ", "), restored: restored, restoreTime: clock.uptime() - start)
         let plane = try await blocking { try self.checkControlPlane(of: restored, scratch: directory.path) }
         let tls = try ScratchTLS(in: directory.path, on: disk, now: clock.now())
         let checkedAt = clock.uptime()
@@ -116,10 +112,8 @@ package struct Rehearsal: Sendable {
         let only = NewCluster.Member(name: Self.member, peerURLs: [peerURL])
         // No client has seen the scratch cluster, so its revisions stay as they are, and its keys can be compared.
         var request = RestoreRequest(
-            from: [self.store], to: dataDirectory, target: self.target,
+            self.input, to: dataDirectory, target: self.target,
             cluster: NewCluster(name: Self.member, members: [only], token: Self.token), bump: .by(0))
-        request.sourceClusterName = self.cluster
-        request.options = self.options
         request.release = EtcdLevel(validating: self.engine.version)
         return try await blocking { [request] in
             try Output.standard().run { progress throws(RecoveryError) in
