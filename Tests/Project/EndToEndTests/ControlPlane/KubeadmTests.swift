@@ -72,6 +72,25 @@ extension EndToEnd {
             }
         }
 
+        @Test("A snapshot file is rehearsed and restored, with the store and without it", .enabled(if: isLongRun))
+        func snapshotFile() async throws {
+            try await KubeadmSite.run { site in
+                let host = try await site.addCluster("cp-1")[0]
+                _ = try await self.protect(host)
+                for value in ["first", "second"] {
+                    try await host.run("ctl put /kept \(value); ctl snapshot save \(value).db; ctl put /mistake 1")
+                    try await host.run("quorate rehearse --from \(value).db")
+                    if value == "second" { try await host.run("systemctl stop quorate; mv store unmounted") }
+                    let preview = try await host.attempt("quorate restore-host --from \(value).db --members cp-1").text
+                    #expect(preview.contains("is left out") == (value == "second"), "\(preview)")
+                    let restore = try self.command("sudo quorate restore-host", in: preview)
+                    try await host.run(restore)
+                    #expect(try await host.run("ctl get /kept --print-value-only; ctl get /mistake") == "\(value)\n")
+                    #expect(try await host.run(restore).contains("already"))
+                }
+            }
+        }
+
         @Test("A rehearsal leaves no process or key behind when it is interrupted or killed", .enabled(if: isLongRun))
         func interruption() async throws {
             try await KubeadmSite.run { site in
