@@ -74,7 +74,13 @@ struct ReplicaHandoverTests {
     @Test("The replica is a source of its own, alone or with the WAL archive, and stays as it was")
     func asSource() throws {
         let before = try self.disk.bytes(of: self.files.database)
-        try self.disk.remove("\(self.backups.path)/s.snapshot")
+        // What is left of the store is a spool.
+        for name in try self.disk.list(self.backups.path) where name != "archive" {
+            try self.disk.remove("\(self.backups.path)/\(name)")
+        }
+        let database = try Restore.resolve(
+            RestoreRequest(from: [self.files.database, self.backups.path], to: "/out"), disk: self.disk)
+        #expect(database.revision == 12)
         for (others, revision) in [([], 8), ([self.backups.path], 12), ([self.backups.logPath], 14)] as [([String], Int64)] {
             let report = try Restore.resolve(RestoreRequest(from: [self.files.directory] + others, to: "/out"), disk: self.disk)
             #expect(report.revision == revision && report.parts.first?.file == self.files.directory)

@@ -59,6 +59,17 @@ final class CatalogSearch {
             source.snapshots.removeAll { $0.labels.clusterID != id }
             (source.currentClusterID, source.clusterIDs) = (id, [id])
         }
+        // A spool continues a database, although neither names the cluster.
+        if source.snapshots.isEmpty, source.currentClusterID == nil, input.backups == nil, !others.isEmpty {
+            let ids =
+                input.options.timeline.map { [$0] } ?? CatalogReader(source, disk: disk).catalog.timelines.map(\.clusterID)
+            guard ids.count < 2 else {
+                let list = ids.joined(separator: ", ")
+                throw RecoveryError(
+                    .refused, "", "the WAL archive has several timelines: \(list). Choose one with --timeline ID")
+            }
+            source.currentClusterID = ids.first
+        }
         if let name = input.sourceClusterName, source.snapshots.isEmpty {
             // Only manifests have the name.
             source.notes.append("the store has no snapshot, so its WAL archive is not known to be that of \(name)")
