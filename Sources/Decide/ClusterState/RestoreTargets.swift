@@ -33,6 +33,8 @@ package struct TargetQuery: Sendable, Hashable {
     package var keepsReplica = false
     /// Why `from` could not be read just now. Such a promotion then does not wait for it again.
     package var sourceFailure: String?
+    /// Nil if the restore waits for a backup store that does not respond.
+    @Indirect package var storeFallback: StoreFallback?
     /// Member directories that a restore moved aside. If there are any, no backup is read.
     package var aside: [String] = []
     /// Whether a restore is to begin with the data. Otherwise this is a preview.
@@ -57,7 +59,10 @@ package struct TargetQuery: Sendable, Hashable {
     /// Identifies the question, while snapshots come and go.
     var identity: [String] {
         let source = self.aside.isEmpty ? [self.from ?? "", self.from == nil ? self.clusterID : ""] : []
-        let selection = [self.options.timeline, self.sourceEnd, self.replaysArchive ? "archive" : nil]
+        let isUnlisted = self.from == nil && self.storeFallback?.isListed == false
+        let selection = [
+            self.options.timeline, self.sourceEnd, self.replaysArchive ? "archive" : nil, isUnlisted ? "unlisted" : nil,
+        ]
         // "damaged" keeps the action IDs of earlier versions.
         let options = self.options.withoutTimeline.fields.map { $0 == "allowDamagedLog" ? "damaged" : "\($0)=\($1)" }
         return [self.target.detail, String(self.survivors.isEmpty), String(self.stagesData)] + source
@@ -94,6 +99,8 @@ package enum TargetResolution: Sendable, Hashable {
     case restorable(ResolvedTarget)
     /// With the cause, and a remedy where there is one.
     case refused(String)
+    /// The same, if the cause is a backup store that does not respond.
+    case storeUnavailable(String)
 }
 
 /// The plan of a restore. A preview shows it, the operation stores it, and the first member's data is made from it.
@@ -131,6 +138,8 @@ package struct ResolvedRestore: Sendable, Hashable {
     package var sizeBytes: Int64 = 0
     /// The name under which the restored database is kept; nil for a preview, and for what earlier versions began.
     package var staged: String?
+    /// Nil unless the cluster's backup store was left out.
+    package var skippedStore: SkippedStore?
 
     package init(revision: Int64) { self.revision = revision }
 }

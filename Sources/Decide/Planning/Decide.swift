@@ -44,6 +44,7 @@ extension DecisionBuilder {
         self.restore {
             $0.followRestoreHistory()
             $0.completeGrownRestores()
+            $0.followSkippedBackups()
             $0.expireRequests()
         }
         self.maintenance { $0.followDelayedSettings() }

@@ -9,7 +9,8 @@ internal import Synchronization
 package final class RemoteListings: Sendable {
     package typealias List = @Sendable () async throws(BackupError) -> SnapshotListing
 
-    /// How long a store may take before that counts as a problem. A caller without a usable listing waits this long.
+    /// How long a store may take before that counts as a problem. A caller without a usable listing waits this long,
+    /// unless the store has a problem already.
     package static let timeout = BackupThreads.responseTimeout
     /// How long a bucket's listing counts while this controller changes nothing there. Buckets charge for each request; a
     /// directory is listed in every turn.
@@ -66,11 +67,24 @@ package final class RemoteListings: Sendable {
     /// Has a store listed again at the next call, because this controller has changed it, or tried to.
     package func invalidate(_ location: BackupLocation) { self.stores.withLock { $0[location.path]?.changes += 1 } }
 
+    /// The same, because a store did not respond to another request. No caller waits for that listing.
+    func noteOutage(of location: BackupLocation) {
+        let now = self.workers.clock.now()
+        self.stores.withLock { stores in
+            guard var store = stores[location.path] else { return }
+            store.changes += 1
+            store.troubledSince = store.troubledSince ?? now
+            stores[location.path] = store
+        }
+    }
+
     /// Calls `list` if that is due, and returns what is known then.
     package func listing(of location: BackupLocation, for owner: SnapshotOwner, _ list: @escaping List) async -> Listing {
         let store = self.stores.withLock { stores in
             if let store = stores[location.path], store.owner == owner { return store }
-            let store = Store(owner: owner, task: PeriodicTask(in: self.workers))
+            var store = Store(owner: owner, task: PeriodicTask(in: self.workers))
+            // A restore changes the owner several times, and an outage does not end by that.
+            store.troubledSince = stores[location.path]?.troubledSince
             stores[location.path] = store
             return store
         }
@@ -81,8 +95,8 @@ package final class RemoteListings: Sendable {
         if let last, isRefresh, last.number != store.returnedRun, clock.uptime() - last.uptime < Self.lifetime {
             return self.result(of: store, at: location.path)
         }
-        await store.task.startIfDue(for: store.changes, waitingAtMost: isRefresh ? self.refreshTimeout : self.timeout) {
-            before in
+        let limit = isRefresh || store.troubledSince != nil ? self.refreshTimeout : self.timeout
+        await store.task.startIfDue(for: store.changes, waitingAtMost: limit) { before in
             do throws(BackupError) {
                 return (Response(listed: (try await list(), now, store.changes)), .every(lifetime))
             } catch {

@@ -152,6 +152,16 @@ package struct StoreAccess: Sendable {
         }
     }
 
+    /// Why a store counts as unavailable for a restore; nil if it responds to a small read, even with an error.
+    func outage(of store: BackupLocation, timeout: Duration = StoreOutage.timeout) async -> String? {
+        let result = await StoreOutage.probe(timeout: timeout) { () throws(BackupError) in
+            try self.files(of: store).read(".probe", at: 0, count: 1)
+        }
+        guard case .failure(let error) = result, error.code == .unavailable, !Task.isCancelled else { return nil }
+        self.listings.noteOutage(of: store)
+        return error.message
+    }
+
     /// Suspends retention in a cluster's backup store while `work` reads it.
     /// - Parameter source: The URI or path of a source that was named, which may be in another cluster's store.
     package func holdingBackups<Value>(

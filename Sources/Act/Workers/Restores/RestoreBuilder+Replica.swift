@@ -24,27 +24,36 @@ extension RestoreBuilder {
             position.timeline != question.clusterID,
             let cause = question.sourceFailure.map({ "cannot be read (\($0))" }) ?? self.shortfall(of: store, against: position)
         else { return nil }
+        var (built, copy) = try self.copyReplica(files)
+        built.resolved.snapshot = self.manifest(of: copy)
+        let until = copy.position.sourceTime.map { ", which has the source's writes until \($0)" } ?? ""
+        built.resolved.omitted = ["the source's store \(cause), so only the replica is restored\(until)"]
+        if copy.position.isSuspect {
+            built.resolved.omitted.append(
+                "a member of the source was found to differ, and the replica may have that member's data")
+        }
+        return built
+    }
+
+    /// The replica's latest point, without any other source.
+    func copyReplica(_ files: ReplicaFiles) throws -> (built: Built, copy: ReplicaCopy) {
         self.context.replicaHandover?.close()
         let (path, isOutline) = ("\(self.staged.workDirectory).replica", self.context.replicaUse == .outline)
         let copy = try files.copyLatest(to: path, isOutline: isOutline)
         let reached = copy.position
-        var resolved = ResolvedTarget(
-            revision: reached.revision, snapshot: self.manifest(of: copy), meaning: "revision \(reached.revision)")
+        var resolved = ResolvedTarget(revision: reached.revision, snapshot: nil, meaning: "revision \(reached.revision)")
         resolved.highestRevision = reached.revision
         resolved.lastEntry = reached.lastEntry
         resolved.clusterID = reached.timeline
         resolved.sources = ["\(files.directory): revisions up to \(reached.revision)"]
-        let until = reached.sourceTime.map { ", which has the source's writes until \($0)" } ?? ""
-        resolved.omitted = ["the source's store \(cause), so only the replica is restored\(until)"]
-        if reached.isSuspect {
-            resolved.omitted.append("a member of the source was found to differ, and the replica may have that member's data")
-        }
         resolved.isAuthEnabled = copy.isAuthEnabled
         resolved.sizeBytes = copy.sizeBytes
         resolved.usesReplica = true
         resolved.isSnapshotRead = false
-        return Built(
-            database: isOutline ? nil : path, resolved: resolved, survivors: SurvivorLogs(fingerprints: [], hasMajority: false))
+        let built = Built(
+            database: isOutline ? nil : path, resolved: resolved, survivors: SurvivorLogs(fingerprints: [], hasMajority: false),
+            committedEntry: reached.lastEntry)
+        return (built, copy)
     }
 
     /// Why a store cannot stand in for the replica, as the rest of a sentence about the store; nil if it can.

@@ -14,6 +14,8 @@ struct RestoreBuilder {
     let progress: ProgressReport?
     /// Without a base or a replica, which depend on the query.
     var context = ReadContext()
+    /// Why the cluster's first backup store is left out; nil if it is read.
+    var storeOutage: String?
 
     /// The sources of a query, and what describes them if the catalog does not.
     private struct Sources {
@@ -35,6 +37,8 @@ struct RestoreBuilder {
         var survivors: SurvivorLogs
         /// Whether it is the result of the preview, for which nothing was read again.
         var isAsPreviewed = false
+        /// The last entry that is known to have been committed; 0 for the result of the preview.
+        var committedEntry: UInt64 = 0
 
         func requireDatabase() throws(RecoveryError) -> String {
             guard let database else { throw RecoveryError(.refused, "", "only a preview was built, which has no data") }
@@ -47,6 +51,8 @@ struct RestoreBuilder {
     func continuePreview(of question: TargetQuery) throws -> Built? {
         guard var preview = question.reusablePreview, let kept = preview.kept, let path = try self.staged.path(of: kept.name)
         else { return nil }
+        // A store that is back may have more.
+        if preview.skippedStore != nil, self.storeOutage == nil { return nil }
         preview.kept = nil
         preview.isSnapshotRead = false
         let isCurrent =
@@ -71,12 +77,18 @@ struct RestoreBuilder {
     /// - Parameter base: Is used instead of a snapshot, if it is on the path to the target.
     func build(_ question: TargetQuery, from base: BuiltDatabase? = nil) throws -> Built {
         if base == nil, let built = try self.buildFromReplicaAlone(question) { return built }
+        if let storeOutage, question.from == nil { return try self.build(question, from: base, despite: storeOutage) }
+        return try self.replay(question, from: base)
+    }
+
+    /// Has the engine build the query's target from its sources.
+    func replay(_ question: TargetQuery, from base: BuiltDatabase?, mayUseReplica: Bool = true) throws -> Built {
         // Taken first, so that a write during the build counts as a change.
         let fingerprints = self.fingerprints(of: question.survivors)
         let sources = try self.sources(of: question)
         var context = self.context
         context.base = base
-        if base == nil, sources.isWholeStore {
+        if base == nil, mayUseReplica, sources.isWholeStore {
             context.replicaDirectory = self.places.replicaDirectory
             context.previewedEnd = question.previewedEnd
         } else {
@@ -119,7 +131,9 @@ struct RestoreBuilder {
         resolved.isSnapshotRead = !report.usesBuiltDatabase
         let survivors = SurvivorLogs(
             fingerprints: skipped.isEmpty ? fingerprints : nil, hasMajority: report.hasMajority)
-        return Built(database: report.isOutline ? nil : database.path, resolved: resolved, survivors: survivors)
+        return Built(
+            database: report.isOutline ? nil : database.path, resolved: resolved, survivors: survivors,
+            committedEntry: report.committedIndex)
     }
 
     private func compare(_ database: DatabaseFile, withHandoverIn question: TargetQuery) throws(RecoveryError) {
@@ -162,9 +176,9 @@ struct RestoreBuilder {
         var skipped: [SkippedSurvivor] = []
         let isRequired = question.requiresSurvivors
         let survivors = try self.survivors(question.survivors, of: question.clusterID, areRequired: isRequired, &skipped)
-        var backups = self.places.backupSource(question.snapshots, current: question.clusterID)
+        var backups = self.backupSource(question.snapshots, current: question.clusterID)
         if question.clusterID.isEmpty, let survivor = survivors.first {
-            backups = self.places.backupSource(question.snapshots, current: LogIdentity.clusterID(ofData: survivor, self.disk))
+            backups = self.backupSource(question.snapshots, current: LogIdentity.clusterID(ofData: survivor, self.disk))
         }
         backups.results.damagedSnapshots = question.damagedSnapshots
         backups.replaysArchive = question.includesLaterWrites || question.replaysArchive
@@ -193,7 +207,7 @@ struct RestoreBuilder {
         if ReplicaFiles(path, disk: self.disk).isReplica { return Sources(all: [.path(path)], named: path) }
         if let manifest = try SnapshotManifest.beside(path, disk: self.disk) {
             let store = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
-            var backups = self.places.backupSource([manifest], current: nil)
+            var backups = self.backupSource([manifest], current: nil)
             if !backups.archiveRoots.contains("\(store)/archive") { backups.archiveRoots.insert("\(store)/archive", at: 0) }
             backups.replaysArchive = false
             return Sources(all: [.backups(backups)], remedy: Self.remedy(target, "the whole store, \(store)"))
@@ -211,7 +225,7 @@ struct RestoreBuilder {
         var sources = Sources(all: [isDirectory ? .survivor(data, isRequired: true) : .path(data)], named: data)
         // Only the archive has the time marks of a member's log.
         if isDirectory, target != .latest, let id = LogIdentity.clusterID(ofData: data, self.disk) {
-            sources.all.append(.backups(self.places.backupSource([], current: id)))
+            sources.all.append(.backups(self.backupSource([], current: id)))
         }
         return sources
     }

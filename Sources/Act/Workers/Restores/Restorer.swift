@@ -35,6 +35,10 @@ package struct Restorer: Sendable {
         if question.keepsAllWrites, let obstacle = try await self.unreadableLogs(of: memberIDs, places, disk, report) {
             return .refused(obstacle)
         }
+        let outage: String?
+        do { outage = refusal == nil ? try await self.storeOutage(for: question, places) : nil } catch {
+            return Self.resolution(after: error)
+        }
         let name = "\(self.stores.clock.now().nanoseconds).db"
         let staged = StagedData(places.cluster, disk: disk)
         staged.beginWork()
@@ -49,19 +53,19 @@ package struct Restorer: Sendable {
         }
         do {
             let built = try await withTaskCancellationHandler {
-                try await self.build(question, places, staged, disk, handover, refusal, report)
+                try await self.build(question, places, staged, disk, handover, refusal, outage, report)
             } onCancel: {
                 // An approved restore must be able to finish a change of the replica.
                 if !question.stagesData { job.cancel() }
             }
             var resolved = built.resolved
-            if !built.isAsPreviewed { try await self.addLostTimelines(to: &resolved, question, places, disk) }
+            if !built.isAsPreviewed, outage == nil { try await self.addLostTimelines(to: &resolved, question, places, disk) }
             // A job that was cancelled must not replace what a later one has staged.
             try Task.checkCancellation()
             if question.stagesData {
                 try await blocking { try staged.keep(try built.requireDatabase(), as: name, survivors: built.survivors) }
                 resolved.staged = name
-                hasTakenReplica = resolved.usesReplica && !question.keepsReplica
+                hasTakenReplica = resolved.usesReplica && !question.keepsReplica && outage == nil
             } else {
                 let kept = try await blocking {
                     defer { try? staged.removeWork() }
@@ -75,8 +79,12 @@ package struct Restorer: Sendable {
             // A backup of the cluster's own store that cannot be read now may be readable at the next attempt.
             let isUnreadable = question.from == nil && (error as? RecoveryError)?.code == .disk
             if question.stagesData, isStoreAway(error) || isUnreadable { throw error }
-            return .refused("\(error)")
+            return Self.resolution(after: error)
         }
+    }
+
+    private static func resolution(after error: any Error) -> TargetResolution {
+        error is StoreUnavailableError ? .storeUnavailable("\(error)") : .refused("\(error)")
     }
 
     /// Why the last writes could not be read once the members have stopped; nil if a majority of their WALs is sound.
@@ -105,7 +113,7 @@ package struct Restorer: Sendable {
     /// ends the replay, which frees its disk space.
     private func build(
         _ question: TargetQuery, _ places: ClusterPaths, _ staged: StagedData, _ disk: any Disk, _ handover: ReplicaHandover,
-        _ refusal: SourceRefusal?, _ report: @escaping ActionProgress.Report
+        _ refusal: SourceRefusal?, _ storeOutage: String?, _ report: @escaping ActionProgress.Report
     ) async throws -> RestoreBuilder.Built {
         let cancellation = Cancellation()
         return try await withTaskCancellationHandler {
@@ -114,18 +122,21 @@ package struct Restorer: Sendable {
                 // Another preview may need the downloads again. A restore needs their space for the first member's data.
                 let downloads = question.stagesData ? self.stores.disk as? BackupDisk : nil
                 defer { downloads?.discardDownloads() }
-                let use: ReplicaUse = !question.stagesData ? .outline : question.keepsReplica ? .copy : .take
+                // Without the store the replica cannot be rebuilt, and may be the only copy of its data.
+                let keepsReplica = question.keepsReplica || storeOutage != nil
+                let use: ReplicaUse = !question.stagesData ? .outline : keepsReplica ? .copy : .take
                 if use == .copy { handover.close() }
                 let builder = RestoreBuilder(
                     places: places, staged: staged, disk: disk, progress: ActionProgress.progress(report),
-                    context: ReadContext(replicaUse: use, replicaHandover: handover, cancellation: cancellation))
+                    context: ReadContext(replicaUse: use, replicaHandover: handover, cancellation: cancellation),
+                    storeOutage: storeOutage)
                 if let refusal { return try builder.build(question, despite: refusal) }
                 if let built = try builder.continuePreview(of: question) { return built }
                 // This build needs the space.
                 try staged.removePreviews()
                 // An encoded snapshot may be downloaded or decoded into a file of its own first. A replica needs no space. If
                 // it lacks the target, the build still stops at the reserve.
-                if self.replica.progress?.status.revision ?? 0 == 0 {
+                if storeOutage == nil, self.replica.progress?.status.revision ?? 0 == 0 {
                     let size = question.snapshots.last.map { $0.sizeBytes * ($0.stored == nil ? 1 : 2) }
                     try staged.requireSpace(for: size ?? 0)
                 }
@@ -151,7 +162,9 @@ package struct Restorer: Sendable {
         let (directory, data) = try await blocking { () -> (String, RestoredData) in
             let staged = StagedData(places.cluster, disk: disk)
             try? staged.removeAbandonedWork()
-            let builder = RestoreBuilder(places: places, staged: staged, disk: disk, progress: ActionProgress.progress(report))
+            let builder = RestoreBuilder(
+                places: places, staged: staged, disk: disk, progress: ActionProgress.progress(report),
+                storeOutage: restoration.skippedStore?.cause)
             let name = restoration.staged ?? "rebuilt-\(restoration.token).db"
             let database = InPlaceRestore(staged.location(of: name), disk: disk)
             let data: RestoredData
@@ -297,6 +310,8 @@ package struct Restorer: Sendable {
             restoration.highestRevision = max(restoration.highestRevision, resolved.highestRevision)
             return built
         } catch let error as RecoveryError where error.code != .disk {
+            throw ActionError(action: "Restore", reason: .unrestorable, message: error.description)
+        } catch let error as StoreUnavailableError {
             throw ActionError(action: "Restore", reason: .unrestorable, message: error.description)
         }
     }

@@ -20,6 +20,8 @@ package struct BackupSource: Sendable, Hashable {
     package var replaysArchive = true
     /// Whether a damaged snapshot may be skipped for an older one even if data is lost by that. For callers that show a plan.
     package var skipsDamagedSnapshots = false
+    /// Whether the store's snapshots are left out. A spool may then continue the warm replica, and needs none.
+    package var isStoreLeftOut = false
     /// See ``ArchiveInventory/skipsUnreadableFiles``.
     var skipsUnreadableFiles = false
     /// See ``StoreContents/pinned``.

@@ -360,7 +360,7 @@ final class CatalogSearch {
         var planner = RestorePlanner(
             catalog, current: self.source.currentClusterID, divergences: self.divergences, options: self.input.options)
         planner.replaysArchive = self.source.replaysArchive
-        planner.hasOtherSources = !self.files.isEmpty
+        planner.hasOtherSources = !self.files.isEmpty || self.source.isStoreLeftOut && self.source.snapshots.isEmpty
         planner.skipsDamagedSnapshots = self.source.skipsDamagedSnapshots
         return planner
     }

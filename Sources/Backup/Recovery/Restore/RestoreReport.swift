@@ -108,6 +108,9 @@ package struct RestoreReport: Sendable, Hashable {
     /// The hash at the end of the snapshot file, in hexadecimal, if one was written. `dataDirectory` is then that file's path.
     package var snapshotSHA256: String?
 
+    /// The last entry applied that is known to have been committed.
+    package var committedIndex: UInt64 { self.unconfirmed.map { $0.lowerBound - 1 } ?? self.index }
+
     /// Says what the target was found to mean.
     mutating func explain(_ meaning: String) {
         self.meaning = meaning

@@ -258,6 +258,9 @@ extension ResolvedRestore {
         self.writtenBy = details["writtenBy"].flatMap { Timestamp(rfc3339: $0) }
         self.sources = details.lines("sources")
         self.omitted = details.lines("omitted")
+        self.skippedStore = details["storeOutage"].map {
+            SkippedStore(cause: $0, lastEntry: UInt64(details["lastEntry"] ?? "") ?? 0)
+        }
     }
 
     fileprivate var details: [String: String] {
@@ -266,6 +269,8 @@ extension ResolvedRestore {
         details["sha256"] = self.snapshot?.sha256
         details["snapshotClusterID"] = self.snapshot?.clusterID
         details["staged"] = self.staged
+        details["storeOutage"] = self.skippedStore?.cause
+        details["lastEntry"] = self.skippedStore.map { String($0.lastEntry) }
         if self.sizeBytes > 0 { details["sizeBytes"] = String(self.sizeBytes) }
         if self.highestRevision > 0 { details["highestRevision"] = String(self.highestRevision) }
         details["writtenBy"] = self.writtenBy?.rfc3339

@@ -116,32 +116,16 @@ struct LocalRestoreIO: HostRestoreIO {
     func note(_ line: String) { Output.standard().note("\(line)\n") }
 
     /// The result of a read that may outlast the wait for it.
-    private final class StoreProbe: Sendable {
-        static let timeout = Duration.seconds(4)
-
-        let result = Mutex<Result<StoreRecord, BackupError>>(
-            .failure(BackupError(.unavailable, "it did not respond within \(StoreProbe.timeout.components.seconds) s")))
-    }
-
-    /// Reads a store's record, or fails after a few seconds. A bucket's client would retry for over a minute.
+    /// Reads a store's record, or fails after a few seconds.
     static func probe(_ store: LineageStore) -> Result<StoreRecord, BackupError> {
-        let probe = StoreProbe()
-        _ = Self.wait { () async -> Bool in
-            await within(StoreProbe.timeout, SystemClock()) {
-                let read = try? await blocking { () -> Result<StoreRecord, BackupError> in
-                    Result { () throws(BackupError) -> StoreRecord in try store.read() }
-                }
-                if let read { probe.result.withLock { $0 = read } }
-            }
-            return true
-        }
-        return probe.result.withLock { $0 }
+        Self.wait { await StoreOutage.probe { () throws(BackupError) in try store.read() } }
+            ?? .failure(BackupError(.unavailable, "it could not be read"))
     }
 
     /// Runs the work to its end, and notes a line if it takes more than a few seconds.
     static func noting<Value>(_ line: String, ifSlow work: () throws -> Value) rethrows -> Value {
         let alarm = Task {
-            try? await SystemClock().sleep(for: StoreProbe.timeout)
+            try? await SystemClock().sleep(for: StoreOutage.timeout)
             if !Task.isCancelled { LocalRestoreIO().note(line) }
         }
         defer { alarm.cancel() }

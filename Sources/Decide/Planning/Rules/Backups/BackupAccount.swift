@@ -270,7 +270,7 @@ package enum BackupAccount {
             let age = problem.listedAt.map { "from \($0)" } ?? "out of date"
             report.notes.append("the list of snapshots is \(age): \(problem.error.message)")
         }
-        report.notes += builder.divergenceNotes
+        report.notes += builder.divergenceNotes + builder.laterWritesNotes
         if let notice = builder.catalog.coldStorageNotice { report.notes.append(notice) }
         if let writer = builder.status.backup.writer, writer.isPassive {
             report.notes.append("this controller stands by: see \(writer.host) for whether new writes are being backed up")

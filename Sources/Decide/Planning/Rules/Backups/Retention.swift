@@ -82,7 +82,7 @@ extension BackupRules {
     private mutating func followRestoreSnapshots() {
         let restores = self.openRestores.filter { $0.spec.approved || self.isRecent($0) }
         let names = restores.compactMap { $0.status.report?.artifact.map { PinRequest.snapshotName($0.uri) } }
-        self.state.backup.restoreSnapshots = Set(names).sorted()
+        self.state.backup.restoreSnapshots = Set(names + self.snapshotsOfSkippedBackups).sorted()
     }
 }
 

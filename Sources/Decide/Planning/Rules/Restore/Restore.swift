@@ -81,7 +81,8 @@ extension RestoreRules {
             self.state.attended.insert(restore.metadata.name)
             return self.build(restore, with: action, why: why)
         case .missing(let message)
-        where restore.isAutomatic && !self.isWaking(restore) || self.awaitsStore || self.awaitsSnapshot(of: restore.spec.source):
+        where restore.isAutomatic && !self.isWaking(restore) || self.awaitsStore(for: restore)
+            || self.awaitsSnapshot(of: restore.spec.source):
             // No person would ask again: a store that is unmounted or away for a moment must not end it.
             if restore.status.message != message { self.write(restore, .pending, message) }
         case .missing(let message): self.write(restore, .failed, message)
@@ -445,10 +446,14 @@ extension RestoreRules {
         self.leaveBehind(self.view.abandoned + self.view.members.map(\.name).filter { $0 != name }, label: restoration.label)
         // The member's place records what was restored.
         let restored = process.origin
+        let skipped = restoration.skippedBackups(restored: restored?.revision ?? restoration.revision)
+        let earlier = self.status.lastRestore?.skippedBackups ?? []
         self.state.lastRestore = LastRestore(
             name: restoration.request ?? "", startRevision: restored?.startRevision ?? self.view.revision)
         self.state.lastRestore?.movedAsideAs = restoration.inheritedLabel
         self.state.lastRestore?.predecessorUID = restoration.predecessorUID
+        self.state.lastRestore?.skippedBackups = earlier + [skipped].compactMap(\.self)
+        if restoration.skippedStore != nil { self.state.lastRestore?.sourceClusterID = restoration.replacedClusterID }
         if let fingerprint = restoration.fingerprint { self.recordRestore(fingerprint) }
         if let source = restoration.snapshot?.clusterID, !source.isEmpty { self.state.lastRestore?.sourceClusterID = source }
         self.report(.growing, restored)

@@ -83,6 +83,7 @@ extension RuleContext {
         if question.includesLaterWrites, restore.map(self.isWaking) != true { question.survivors = self.survivingData }
         question.replaysArchive = !question.includesLaterWrites && self.replaysArchive(source, for: restore)
         if let refusal = self.refusal(of: question) ?? self.obstacleToKeepingWrites(question) { return .missing(refusal) }
+        question.storeFallback = self.storeFallback(for: question, of: restore)
         if source.isUndo {
             question.aside = self.undoSources
             guard !question.aside.isEmpty else {
@@ -91,14 +92,19 @@ extension RuleContext {
             // A restore that is interrupted may have moved only some of it.
             if self.restoration != nil { question.survivors = self.dataInPlace }
         } else if source.from == nil {
-            guard let listing = self.input.observed.snapshots else { return .missing(self.unreadableStore) }
-            question.snapshots = listing.snapshots
+            let listing = self.input.observed.snapshots
+            if listing == nil, question.storeFallback == nil || self.input.observed.storeTrouble == nil {
+                return .missing(self.unreadableStore)
+            }
+            question.snapshots = listing?.snapshots ?? []
             // A new cluster inherits a deleted cluster's snapshots, but those of a lost one keep their uid.
             if restore == nil, question.snapshots.isEmpty {
                 question.snapshots = self.predecessorSnapshots.filter { $0.labels.cluster == self.name }
             }
             question.damagedSnapshots = self.status.backup.verification?.results(for: []).damagedSnapshots ?? [:]
-            guard !question.snapshots.isEmpty || !question.survivors.isEmpty else { return .missing(self.noSnapshot(source)) }
+            if listing != nil, question.snapshots.isEmpty, question.survivors.isEmpty {
+                return .missing(self.noSnapshot(source))
+            }
         }
         if let restore, !self.isOpenEndedPromotion(restore) { Self.pin(&question, to: restore) }
         // The entries after the last revision, such as new leases, belong to a switchover too.
@@ -148,7 +154,8 @@ extension RuleContext {
                 resolved.meaning = shown.resolved
             }
             return .known(RestoreChoice(question: question, resolved: resolved))
-        case .refused(let message):
+        case .refused(var message), .storeUnavailable(var message):
+            if case .storeUnavailable = answer.resolution, question.from == nil { message += self.copyRemedy }
             let isRepeated = restore?.isAutomatic ?? true
             let isStale = !(.zero..<Self.refusalLifetime).contains(self.now - answer.time)
             return isRepeated && isStale && self.isDue(action) ? .ask(action, why: why) : .missing(message)
@@ -224,6 +231,9 @@ extension RuleContext {
     func copiesNote(on choice: RestoreChoice) -> String {
         let (question, observed) = (choice.question, self.input.observed)
         guard question.includesLaterWrites, question.target == .latest else { return "" }
+        if choice.resolved.skippedStore != nil {
+            return observed.copies.map { " The copy \($0.name) was not compared, and may have later writes." }.joined()
+        }
         let unread = observed.copies.filter {
             $0.snapshots == nil || $0.archives.failure != nil || !observed.archives.isCurrent
         }

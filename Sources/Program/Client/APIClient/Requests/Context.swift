@@ -88,7 +88,10 @@ package struct Context: Sendable {
             let ready = cluster.condition(.ready).flatMap { $0.status == .true ? nil : $0.message }
             return ready ?? "The controller has not seen this spec yet."
         }
-        if end.status.lastRestore != start.status.lastRestore {
+        var restores = [start.status.lastRestore, end.status.lastRestore]
+        // That list changes without another restore.
+        for place in restores.indices { restores[place]?.skippedBackups = [] }
+        if restores[0] != restores[1] {
             let events = try await self.client.events(kind: EtcdCluster.kind, name: name)
             let details =
                 Self.lastRecovery(in: events, uid: end.metadata.uid)?.message ?? "For details:  quorate describe \(name)"

@@ -135,6 +135,10 @@ package struct SnapshotKeeping {
         }
         if row == report.snapshots.last { return "it is the newest snapshot. Take another:  quorate snapshot \(self.cluster)" }
         if object.status.backup.restoreSnapshots.contains(row.name) {
+            if let until = object.status.lastRestore?.skippedBackups.first(where: { $0.clusterID == row.clusterID })?.keptUntil
+            {
+                return "it leads to writes that a restore has left out, and is kept until \(until)"
+            }
             return "a restore needs it. To cancel that:  quorate restore \(self.cluster) --cancel"
         }
         if row.keptBy == [BackupRow.predecessor] { return "it is a predecessor's. Use --remove-predecessors" }
