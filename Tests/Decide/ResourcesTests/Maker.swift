@@ -523,6 +523,11 @@ struct Maker {
         status.lastRestore?.movedAsideAs = self.maybe { $0.text() }
         status.lastRestore?.sourceClusterID = self.maybe { $0.text() }
         status.lastRestore?.predecessorUID = self.maybe { $0.text() }
+        status.lastRestore?.skippedBackups = self.list { make in
+            var skipped = SkippedBackups(clusterID: make.text(), revision: make.int(), lastEntry: make.int())
+            skipped.keptUntil = make.maybe { $0.time() }
+            return skipped
+        }
         status.completedRestores = status.lastRestore == nil ? [] : [self.text()]
         status.leftBehind = status.lastRestore.map { ["orders-1": $0.name] } ?? [:]
         status.adoption = self.maybe { make in

@@ -158,6 +158,28 @@ struct BucketTests {
         #expect(seen == .init(snapshots: Self.listing(2)) && store.count == 2)
     }
 
+    @Test("Nobody waits for a store that is known not to respond, also if its owner changes")
+    func knownOutage() async {
+        let clock = TestClock()
+        let listings = RemoteListings(WorkerGroup(Scheduler(clock: clock)), timeout: .seconds(3600))
+        let (gate, open) = AsyncStream.makeStream(of: Void.self)
+        defer { open.finish() }
+        _ = await listings.listing(of: Self.place, for: Self.owner) { Self.listing(1) }
+        listings.noteOutage(of: Self.place)
+        var restored = Self.owner
+        restored.clusterID = "another"
+        await clock.endingSleeps(upTo: .milliseconds(250)) {
+            for owner in [Self.owner, restored] {
+                let seen = await listings.listing(of: Self.place, for: owner) {
+                    if owner == Self.owner { for await _ in gate {} } else { try? await clock.sleep(for: .seconds(1)) }
+                    return Self.listing(2)
+                }
+                #expect(seen.trouble?.error.code == .unavailable)
+            }
+        }
+        clock.advance(by: .seconds(1))
+    }
+
     @Test("An error is told at once, and the store is asked again some seconds later")
     func errors() async {
         let (clock, store) = (TestClock(), CountedStore())
@@ -266,7 +288,7 @@ struct BucketTests {
         #expect(decision.action == nil && decision.status.blocked.contains { $0.reason == "no answer" })
     }
 
-    @Test("A restore that was asked for waits ten minutes for a store that is away")
+    @Test("A restore waits ten minutes for the listing of a store that responds")
     func restoreWaits() {
         var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
@@ -276,6 +298,9 @@ struct BucketTests {
         for (seconds, phase) in [(599, RestorePhase.pending), (600, .failed)] {
             input.observed.storeTrouble = BackupStoreProblem(
                 BackupError(.unavailable, "no answer"), since: input.now - .seconds(seconds))
+            if let action = decide(input).action {
+                input.memory.record(.resolved(.refused("the store has not been listed yet")), of: action, at: input.now)
+            }
             #expect(decide(input).restores.map(\.status.phase) == [phase])
         }
     }

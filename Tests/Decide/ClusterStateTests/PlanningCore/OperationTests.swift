@@ -19,6 +19,12 @@ struct OperationTests {
         return restoration
     }()
 
+    private static let withoutStore: Restoration = {
+        var restoration = Restoration(member: "orders-1", request: "r1", token: "t", plan: ResolvedRestore(revision: 16))
+        restoration.skippedStore = SkippedStore(cause: "it did not respond within 4 s", lastEntry: 23)
+        return restoration
+    }()
+
     private static let restoreDetails = #"""
         "lastSeen": "21", "lostCluster": "1001", "mode": "inPlace", "movedAside": "/d/removed/a\n/d/removed/b",
         "resolved": "revision 16, before /a:b was deleted", "restore": "r1", "revision": "16", "sha256": "9f",
@@ -30,6 +36,13 @@ struct OperationTests {
         (
             "Bootstrap", ["Provision", "Start", "Elect"], #""details": {"members": "orders-1,orders-2"}"#,
             .bootstrap(members: ["orders-1", "orders-2"], isAdoption: false)
+        ),
+        (
+            "Restore", ["Stop"],
+            #"""
+            "member": "orders-1", "details": {"lastEntry": "23", "lastSeen": "0", "mode": "inPlace", "restore": "r1",
+            "revision": "16", "storeOutage": "it did not respond within 4 s", "token": "t"}
+            """#, .restore(Self.withoutStore)
         ),
         (
             "Bootstrap", ["Start"], #""details": {"adopt": "true", "members": "orders-2"}"#,
