@@ -3294,6 +3294,27 @@ spec:
                   predecessorUID:
                     type: string
                     description: The uid of the cluster whose backups were inherited.
+                  skippedBackups:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        clusterID:
+                          type: string
+                          description: The ID of the etcd cluster that was replaced.
+                        revision:
+                          type: integer
+                          format: int64
+                          description: The revision that was restored.
+                        lastEntry:
+                          type: integer
+                          format: int64
+                          description: The last restored Raft entry that is known to be committed.
+                        keptUntil:
+                          type: string
+                          format: date-time
+                          description: Until when retention spares them, once they are found to go further.
+                    description: Backups that a restore could not read, and that have or may have later writes.
                 description: The last restore, if any.
               completedRestores:
                 type: array

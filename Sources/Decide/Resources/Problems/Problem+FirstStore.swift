@@ -141,7 +141,7 @@ extension Problem {
         finding: "ArchiveFailed", .critical, in: .failing,
         meaning: """
             The store cannot be written, and the spool grows; or it cannot be read back. A restore that needs an unreachable \
-            bucket fails after ten minutes.
+            bucket fails.
             """,
         remedy: { $0.spec.external == nil ? Self.fixAndSnapshot($0) : Remedy() })
     package static let archiveDamaged = Problem(
