@@ -272,7 +272,8 @@ class World:
             words += ["--host-files", str(directory / "files")] * (isinstance(cluster, ControlPlane) and not flags)
         result = self.bare_host.run(*words)
         # Asked which namespace is meant, a user who wants the latest point names the cluster's newest timeline.
-        if not flags and (own := re.search(rf"{cluster.prefix} has (?:\w+, then )*(\w+)", " ".join(result.errors.split()))):
+        newest = rf"{cluster.prefix} has (?:\w+(?: \([^)]*\))?, then )*(\w+)"
+        if not flags and (own := re.search(newest, " ".join(result.errors.split()))):
             result = self.bare_host.run(*words, "--timeline", own[1])
         # Host files that lack a key fail the command. The oracles judge what they lack by themselves.
         has_failed = result.code and "the files were written" not in result.errors

@@ -36,6 +36,7 @@ extension SnapshotManifest {
         if let users = self.labels.users { object["users"] = users.node }
         if let id = self.labels.rollbackID { object["rollbackID"] = .string(id) }
         if let id = self.labels.acceptedRollbackID { object["acceptedRollbackID"] = .string(id) }
+        if let origin = self.labels.restoreOrigin { object["restoreOrigin"] = origin.node }
         if !self.labels.divergences.isEmpty { object["divergences"] = .sequence(self.labels.divergences.map(\.node)) }
         if self.labels.isCheckpoint { object["checkpoint"] = .bool(true) }
         if self.labels.isByDefaultSchedule { object["defaultSchedule"] = .bool(true) }
@@ -72,6 +73,7 @@ extension SnapshotManifest {
         self.labels.users = UserFingerprint(reader.object["users"])
         self.labels.rollbackID = reader.object["rollbackID"]?.string
         self.labels.acceptedRollbackID = reader.object["acceptedRollbackID"]?.string
+        self.labels.restoreOrigin = RestoreOrigin(reader.object["restoreOrigin"])
         for node in reader.object["divergences"]?.sequence ?? [] {
             self.labels.divergences.append(try Divergence(FieldReader(object: node, path: path)))
         }

@@ -143,6 +143,8 @@ package struct SnapshotLabels: Sendable, Hashable {
     /// The ID of an external cluster's last ``Rollback``, and the same again if the user has accepted it.
     package var rollbackID: String?
     package var acceptedRollbackID: String?
+    /// Nil unless `restore-host` has made that rollback.
+    package var restoreOrigin: RestoreOrigin?
     /// The users of an external cluster, as they were read before the snapshot began; nil if they were not.
     package var users: UserFingerprint?
     /// The periods whose backups cannot be trusted, as far as the store still has backups of them.

@@ -1,3 +1,4 @@
+package import Backups
 package import Resources
 
 /// The result of the election of the controller that writes an external cluster's backups.
@@ -72,9 +73,8 @@ package enum ElectionObservation: Sendable, Hashable {
         package var incompleteRestore: String?
         /// Says that two clusters serve, and which hosts to stop.
         package var secondCluster: String?
-        /// If this host has recovered the cluster from its member's own data: the last revision of that data, by the ID of the
-        /// cluster that it was from.
-        package var recoveredRevisions: [String: Int64] = [:]
+        /// The restores that have led to the store's current cluster; nil if the store names none.
+        package var lineage: RestoreLineage?
         /// Where the writer's backups stand, all hexadecimal.
         package var clusterID: String?
         package var timelineID: String?

@@ -70,6 +70,28 @@ struct RepeatedRestoreTests {
         #expect(model.output.contains("this member's data was rolled back") == hasWrites)
     }
 
+    @Test(
+        "Only a restore of all backups of a cluster that does not serve is marked as such", arguments: [4, 5], [false, true])
+    func endOfBackups(revision: Int64, isServing: Bool) throws {
+        let model = try RestoreModel(1, self.files)
+        (model.backedUp, model.liveRevision) = (5, 5)
+        if !isServing { model.withoutQuorum = [RestoreModel.original] }
+        try model.restore { $0.selection.target = .revision(revision) }
+        let restore = try #require(try self.restores().last)
+        #expect((restore.parameters[RecordedRestore.endOfBackups] != nil) == (revision == 5 && !isServing))
+    }
+
+    @Test("An undo without the store is noted on the host")
+    func undoWithoutStore() throws {
+        let model = try self.recoveredSurvivor()
+        let id = model.data
+        var options = HostRestoreOptions()
+        options.isApproved = true
+        try HostRestore.undo(options, destination: nil, io: model)
+        let noted = try #require(try model.journal.read().restores.last)
+        #expect(noted.isUndo && noted.clusterID == RestoreModel.original && noted.replacedClusterID == id)
+    }
+
     @Test("The command that goes back to the replaced cluster's backups is no repetition")
     func goingBack() throws {
         let model = try self.recoveredSurvivor()

@@ -196,5 +196,6 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
     func lastRevision(continuedBy member: String, of clusterID: String) -> Int64? {
         clusterID == Self.original ? self.backedUp : nil
     }
+    func endsAt(_ revision: Int64, of timeline: String) -> Bool { self.backedUp ?? 0 <= revision }
     func timeline(of clusterID: String) -> String? { clusterID == Self.original ? "f1" : nil }
 }

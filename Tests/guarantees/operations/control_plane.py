@@ -7,11 +7,12 @@ import re
 import shlex
 import time
 
+from ..cluster import condition
 from ..hosts import Host, Result
 from ..kubeadm import ENCRYPTION_CONFIGURATION, SPEC_FILE, ControlPlane
 from ..ledger import Row
 from ..stores import source_flags
-from ..support import wait_for
+from ..support import lookup, wait_for
 from ..world import ALL_IDENTITIES, PARTITION
 from ..writer import Changes
 from .attempt import Attempt
@@ -112,6 +113,29 @@ def _advised_flags(result: Result) -> list[str]:
     return re.findall(r"--(?:replace-running|new-restore)|--timeline [0-9a-f]+", result.errors)[:1]
 
 
+def _settled_timeline(attempt: Attempt) -> str | None:
+    """The cluster's timeline; None if anything but a restore could cause a rollback to be reported."""
+    world, status = attempt.world, attempt.control_plane.status()
+    store = world.store_of(attempt.control_plane.spec)
+    if world.faults or world.runs_previous_release or not store or store.losses or status.get("rollbackID"):
+        return None
+    timeline = status.get("timelineID")
+    return str(timeline) if timeline and lookup(status, "backup.lastSnapshot.clusterID") == timeline else None
+
+
+def _require_no_page(attempt: Attempt, before: str | None) -> None:
+    """A rollback that `restore-host` has made is not reported, up to the snapshot that records it."""
+    plane = attempt.control_plane
+
+    def is_decided() -> bool:
+        status = plane.status()
+        is_recorded = status.get("timelineID") not in (None, before) and not status.get("rollbackID")
+        return is_recorded or bool(condition(status, "RollbackDetected"))
+
+    if before and wait_for(is_decided, 60, 1) and (paged := condition(plane.status(), "RollbackDetected")):
+        attempt.world.report(7, "own-rollback-pages", paged["message"])
+
+
 def _restore_hosts(attempt: Attempt, target: Target) -> None:
     """Previews the restore on one host, and approves it on each. A tired user adds the flag that a refusal names."""
     world, plane = attempt.world, attempt.control_plane
@@ -119,6 +143,7 @@ def _restore_hosts(attempt: Attempt, target: Target) -> None:
     if len(hosts) < len(plane.hosts) or world.has_fault(PARTITION):
         return
     was_serving = plane.writer.serves(5)
+    timeline = _settled_timeline(attempt) if was_serving else None
     preview = attempt.preview("restore-host", *target.flags, host=hosts[0])
     # A user who is told about the certificates renews them instead.
     if re.search(r"\bexpired\b", preview.text) or attempt.arguments.get("way") == "preview":
@@ -143,6 +168,8 @@ def _restore_hosts(attempt: Attempt, target: Target) -> None:
     if was_serving and not plane.writer.serves(45):
         detail = f"the cluster served before, and now: {plane.writer.last_error[:150]}; the command said: {results[-1]}"
         world.report(4, "restore-host-stops-the-cluster", detail)
+    elif all(result.code == 0 and "already" not in result.text for result in results):
+        _require_no_page(attempt, timeline)
 
 
 @operation(
@@ -195,6 +222,7 @@ def replace_host(attempt: Attempt) -> None:
     ):
         return
     world.is_disturbed = True
+    timeline = _settled_timeline(attempt) if len(plane.hosts) == 1 else None
     host.cut_power()
     lost = host if attempt.arguments["returns"] and len(plane.hosts) == 1 else None
     if lost:
@@ -231,6 +259,7 @@ def replace_host(attempt: Attempt) -> None:
         world.unprotected_hosts.discard(host.name)
         if host.path(SPEC_FILE).exists():
             plane.apply([host])
+        _require_no_page(attempt, timeline)
         if lost:
             lost.boot()
             # Its heartbeat would pass for the new host's.

@@ -14,8 +14,8 @@ struct ElectionState: Sendable {
     var failure: (message: String, count: Int)?
     /// The ID of the last cluster that was looked up in the ``RestoreJournal``.
     var reportedClusterID: String?
-    /// What the journal says that cluster has of earlier ones: the last revision, by cluster ID.
-    var recoveredRevisions: [String: Int64] = [:]
+    /// Of the store's current cluster, as the last step that succeeded has left it.
+    var lineage: RestoreLineage?
 }
 
 extension ExternalTasks {
@@ -80,7 +80,7 @@ extension ExternalTasks {
         }
         if var seen = role.election?.lease {
             seen.add(state.election.hosts, on: self.host, isCurrent: role.failure == nil)
-            seen.recoveredRevisions = state.recoveredRevisions
+            seen.lineage = state.lineage
             if seen.quorumElsewhere == nil, state.election.hosts.otherHosts.contains(where: { $0.state == .ready }) {
                 seen.quorumElsewhere = .possible
             }
@@ -97,14 +97,13 @@ extension ExternalTasks {
             let files = try self.stores.files(of: state.store)
             if let cluster = candidate.cluster, candidate.lease.access == .quorum, cluster.clusterID != state.reportedClusterID
             {
-                let noted = RestoreJournal.restores(in: RestoreJournal.files)
-                state.recoveredRevisions = RestoreJournal.recoveredRevisions(of: cluster.clusterID, among: noted)
                 // The step reports a store that fails, and the next one tries again.
                 let key = candidate.lease.owner.cluster
                 let isReported = (try? RestoreJournal.report(cluster, from: RestoreJournal.files, of: key, to: files)) == true
                 if isReported { state.reportedClusterID = cluster.clusterID }
             }
             try state.election.step(candidate, in: files, at: self.stores.clock.uptime())
+            state.lineage = state.election.remembered.flatMap { RestoreJournal.lineage(in: $0, RestoreJournal.files) }
             state.failure = nil
         } catch {
             state.failure = (error.message, (before.failure?.count ?? 0) + 1)

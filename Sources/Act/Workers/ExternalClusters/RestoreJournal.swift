@@ -12,9 +12,12 @@ package enum RestoreJournal {
     package static var files: any BackupFiles { DirectoryFiles(path: self.directory, disk: OwnerPreservingDisk()) }
 
     /// Oldest first; none if the journal cannot be read, which must not stop the controller. Blocks.
-    static func restores(in journal: any BackupFiles) -> [RecordedRestore] {
+    private static func entries(in journal: any BackupFiles) -> [RecordedRestore] {
         (try? StoreRecord.read(of: self.name, in: journal))?.restores ?? []
     }
+
+    /// The same without the undos, which make no new cluster.
+    static func restores(in journal: any BackupFiles) -> [RecordedRestore] { self.entries(in: journal).filter { !$0.isUndo } }
 
     /// The restores that have led to a cluster, newest first. A host may be restored several times before a store is told.
     static func history(of clusterID: String, among noted: [RecordedRestore]) -> [RecordedRestore] {
@@ -35,16 +38,23 @@ package enum RestoreJournal {
         }
     }
 
-    /// The last revision that a cluster has of each one before it, by cluster ID, as far back as a member's own data was used.
-    static func recoveredRevisions(of clusterID: String, among noted: [RecordedRestore]) -> [String: Int64] {
-        var revisions: [String: Int64] = [:]
-        for restore in self.history(of: clusterID, among: noted) {
-            guard restore.parameters["snapshot"] == nil, let replaced = restore.replacedClusterID,
-                let text = restore.parameters["revision"], let revision = Int64(text)
-            else { break }
-            revisions[replaced] = revision
+    /// The restores that have led to a store's current cluster. The journal is preferred, because it also has those that the
+    /// store has missed. Blocks.
+    static func lineage(in record: StoreRecord, _ journal: any BackupFiles) -> RestoreLineage? {
+        guard let id = record.current?.clusterID else { return nil }
+        let completed = record.restores.filter { $0.state == .completed }
+        let (stored, noted) = (self.history(of: id, among: completed), self.history(of: id, among: self.entries(in: journal)))
+        // A cluster may have been left and have returned since this host has restored it.
+        let isCurrent: Bool
+        if let last = stored.first, last.isByCommand {
+            isCurrent = noted.first?.isUndo == last.isUndo
+        } else if let undo = noted.first, undo.isUndo {
+            let returns = completed.count { $0.clusterID == id && $0.replacedClusterID == undo.replacedClusterID }
+            isCurrent = returns == 1 && stored.first?.replacedClusterID == undo.replacedClusterID
+        } else {
+            isCurrent = !noted.isEmpty && !completed.contains { $0.replacedClusterID == id }
         }
-        return revisions
+        return RestoreLineage(clusterID: id, restores: isCurrent ? noted : stored)
     }
 
     /// Records the restore that has produced a cluster, if the store was unavailable then. The election does the rest, as after

@@ -150,7 +150,9 @@ package struct RestorePlanner {
         }
         let isBetween = timeline.unit.continuesInNextTimeline || gap == self.catalog.gapForAnotherSite(after: path)
         guard isBetween, !timeline.gaps.contains(gap) else { return gap.refusal }
-        let remedy = "To restore the end of the earlier timeline, add --timeline \(timeline.clusterID) (in a spec: timeline)"
+        let remedy =
+            "To restore the end of the earlier timeline (\(timeline.extent)), add --timeline \(timeline.clusterID) "
+            + "(in a spec: timeline)"
         return RestoreRefusal(.unreachable, "\(gap.message). \(remedy)")
     }
 

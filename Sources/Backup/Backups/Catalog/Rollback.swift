@@ -1,5 +1,4 @@
-/// The last time that an external cluster was restored or replaced by someone else, so that it may lack data which its earlier
-/// backups have.
+/// The last time that an external cluster was restored or replaced, so that it may lack data which its earlier backups have.
 ///
 /// For example, timeline A ends at a gap, and B continues it up to revision 900. The member then starts empty, and C begins at
 /// revision 1. The rollback has the ID of C, and A and B are the earlier timelines. The manifests of C and of all later
@@ -13,8 +12,22 @@ package struct Rollback: Sendable, Hashable {
     package var abandonedTimelines: [String] = []
     /// Whether a manifest names it. Otherwise only a comparison of the timelines shows it, or it has no snapshot yet.
     package var isRecorded = false
-    /// Whether the user has accepted the loss of the earlier timelines.
-    package var isAccepted = false
+    /// The etcd cluster ID after it; nil until that has a snapshot.
+    package var clusterID: String?
+    /// Whether a manifest records that the user has accepted the loss of the earlier timelines.
+    package var hasAcceptance = false
+    /// Nil unless `restore-host` has made it, from data that no unaccepted rollback precedes.
+    package var origin: RestoreOrigin?
+    /// Whether a manifest has that origin. Otherwise only the record of restores shows it.
+    package var isOriginRecorded = false
+    /// The revisions of the origin's timeline that the restore was meant to keep, and lacks.
+    package var lostRevisions: ClosedRange<Int64>?
+
+    /// Whether the user has agreed to all that it has discarded: by accepting it, or by approving the restore that made it.
+    package var isAccepted: Bool { self.hasAcceptance || self.origin != nil && self.lostRevisions == nil }
+
+    /// Whether a restore, which reads only the store, sees that too.
+    package var isAcceptanceRecorded: Bool { self.hasAcceptance || self.isAccepted && self.isOriginRecorded }
 }
 
 /// A revision, and the place in the Raft log at which the cluster had it.
@@ -56,8 +69,10 @@ package struct HistoryPosition: Sendable, Hashable {
 
 extension BackupCatalog {
     /// Nil if the backups show no rollback, or the newest ones are not of an external cluster.
-    /// - Parameter detected: The ID of a rollback that the controller has seen, and that may have no snapshot yet.
-    package func lastRollback(detected: String? = nil) -> Rollback? {
+    /// - Parameters:
+    ///   - detected: The ID of a rollback that the controller has seen, and that may have no snapshot yet.
+    ///   - lineage: Of the cluster after that rollback. It shows the origin until a manifest has that.
+    package func lastRollback(detected: String? = nil, lineage: RestoreLineage? = nil) -> Rollback? {
         let chained = self.timelines.filter(\.isChained)
         guard detected != nil || chained.last?.unit.continuesInNextTimeline == true else { return nil }
         let timelines = chained.filter(\.unit.continuesInNextTimeline)
@@ -72,16 +87,56 @@ extension BackupCatalog {
         }
         if let detected, !starts.contains(where: { $0.id == detected }) { starts.append((detected, timelines.count)) }
         guard let last = starts.last else { return nil }
-        let labels = timelines[last.place...].flatMap(\.manifests).map(\.labels)
-        return Rollback(
-            id: last.id, earlierTimelines: timelines[..<last.place].map(\.clusterID),
-            abandonedTimelines: starts.filter { $0.place > 0 }.map { timelines[$0.place - 1].clusterID },
-            isRecorded: labels.contains { $0.rollbackID == last.id },
-            isAccepted: labels.contains { $0.acceptedRollbackID == last.id })
+        var rollback = Rollback(last.id, at: last.place, in: timelines)
+        rollback.abandonedTimelines = starts.filter { $0.place > 0 }.map { timelines[$0.place - 1].clusterID }
+        guard let lineage, !rollback.isAccepted, rollback.origin == nil,
+            rollback.clusterID ?? lineage.clusterID == lineage.clusterID
+        else { return rollback }
+        let earlier = Array(timelines[..<last.place])
+        if let previous = earlier.last, previous.externalClusterID == lineage.clusterID {
+            // Every restore makes a new cluster ID. Only the undo of one that was never backed up continues the old one.
+            guard lineage.restores.first?.isUndo == true, !rollback.isRecorded,
+                timelines.dropFirst(last.place).first?.mayContinue(previous) != false
+            else { return rollback }
+        }
+        guard let origin = lineage.origin(among: earlier) else { return rollback }
+        let source = earlier.firstIndex { $0.clusterID == origin.timelineID }
+        // A restore that was to keep every write has not seen a later timeline.
+        if origin.latestRevision != nil, !earlier.isEmpty, source != earlier.count - 1 { return rollback }
+        // Data from after an unaccepted rollback lacks whatever that has lost.
+        let unaccepted = starts.dropLast().reversed().prefix { !Rollback($0.id, at: $0.place, in: earlier).isAccepted }
+        if let source, unaccepted.contains(where: { (1..<source + 1).contains($0.place) }) { return rollback }
+        rollback.setOrigin(origin, in: earlier)
+        return rollback
+    }
+}
+
+extension Rollback {
+    /// What the manifests say of the rollback before the timeline at `place`.
+    fileprivate init(_ id: String, at place: Int, in timelines: [Timeline]) {
+        let labels = timelines[place...].flatMap(\.manifests).map(\.labels)
+        self.init(id: id, earlierTimelines: timelines[..<place].map(\.clusterID))
+        self.clusterID = labels.first?.externalClusterID
+        self.isRecorded = labels.contains { $0.rollbackID == id }
+        self.hasAcceptance = labels.contains { $0.acceptedRollbackID == id }
+        guard let origin = labels.last(where: { $0.rollbackID == id && $0.restoreOrigin != nil })?.restoreOrigin else { return }
+        self.setOrigin(origin, in: timelines)
+        self.isOriginRecorded = true
+    }
+
+    fileprivate mutating func setOrigin(_ origin: RestoreOrigin, in timelines: [Timeline]) {
+        self.origin = origin
+        guard let kept = origin.latestRevision, let source = timelines.first(where: { $0.clusterID == origin.timelineID })
+        else { return }
+        let last = Int64(clamping: source.lastKnownEntry)
+        if last > kept { self.lostRevisions = (kept + 1)...last }
     }
 }
 
 extension Timeline {
+    /// The etcd cluster ID, if it is an external cluster's timeline.
+    var externalClusterID: String? { self.manifests.last?.labels.externalClusterID }
+
     /// Also those of damaged snapshots, in the order of their revisions.
     fileprivate var manifests: [SnapshotManifest] {
         self.allSnapshots.filter(\.hasManifest).oldestFirst

@@ -70,13 +70,21 @@ package struct TimelineChoice {
 
     private func describe(_ ids: [String]) -> String {
         let texts = ids.compactMap { self.catalog[$0] }.map { timeline -> String in
-            guard let last = timeline.snapshots.last else { return "\(timeline.clusterID) (no usable snapshot)" }
-            let time = max(timeline.windows.last?.upperBound ?? last.labels.takenAt, last.labels.takenAt)
-            guard timeline.unit == .revisions else { return "\(timeline.clusterID) (until \(time))" }
             let side = self.rollback.map { $0.earlierTimelines.contains(timeline.clusterID) ? "before" : "after" }
-            return "\(timeline.clusterID) (\(side.map { "\($0) the rollback, " } ?? "")up to revision "
-                + "\(timeline.lastKnownEntry) at \(time))"
+            return "\(timeline.clusterID) (\(side.map { "\($0) the rollback, " } ?? "")\(timeline.extent))"
         }
         return texts.joined(separator: "; ")
+    }
+}
+
+extension Timeline {
+    /// The times that it covers, for a user who is to choose among timelines.
+    package var extent: String {
+        guard let first = self.snapshots.first?.labels.takenAt, let last = self.snapshots.last?.labels.takenAt else {
+            return "no usable snapshot"
+        }
+        let (start, end) = (self.windows.first?.lowerBound ?? first, self.windows.last?.upperBound ?? last)
+        let times = "from \(min(start, first)) until \(max(end, last))"
+        return self.unit == .revisions ? "\(times), up to revision \(self.lastKnownEntry)" : times
     }
 }

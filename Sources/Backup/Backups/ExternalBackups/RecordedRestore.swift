@@ -31,7 +31,13 @@ package struct RecordedRestore: Sendable, Hashable {
     /// The ``target`` of `restore-host --undo`.
     package static let undoTarget = "undo"
 
-    var isUndo: Bool { self.target == Self.undoTarget }
+    /// In ``parameters`` if it has restored all that the backups in sight had of a cluster that no longer served.
+    package static let endOfBackups = "endOfBackups"
+
+    package var isUndo: Bool { self.target == Self.undoTarget }
+
+    /// Whether `restore-host` has made it. Otherwise a controller has only found another cluster at its endpoints.
+    package var isByCommand: Bool { !self.target.isEmpty }
 
     package init(clusterID: String, replacedClusterID: String?, host: String, time: Timestamp? = nil) {
         self.clusterID = clusterID

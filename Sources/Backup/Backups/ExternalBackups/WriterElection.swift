@@ -118,7 +118,7 @@ package struct WriterElection: Sendable {
     /// The uptime of this controller's last renewal.
     private var wroteAt: Duration?
     /// The last record that named a current cluster. It replaces one that is damaged or lost.
-    private var remembered: StoreRecord?
+    package private(set) var remembered: StoreRecord?
     /// The cluster that was last seen at the endpoints, and the ID of the last one there that was the store's current cluster.
     private var seen: ClusterFingerprint?
     private var followedClusterID: String?

@@ -133,9 +133,11 @@ package struct BackupSource: Sendable, Hashable {
 
     /// Refuses backups of clusters that have the same name in different namespaces: the newest may be of any of them. Blocks.
     package func requireOneNamespace(disk: any Disk) throws(RecoveryError) {
-        let clusters = StoreOwners.timelinesByNamespace(of: self.snapshots, disk: disk)
-            .map { "\($0.key) has \($0.value.joined(separator: ", then "))" }.sorted()
-        guard !clusters.isEmpty else { return }
+        let timelines = StoreOwners.timelinesByNamespace(of: self.snapshots, disk: disk)
+        guard !timelines.isEmpty else { return }
+        let catalog = CatalogReader(self, disk: disk).catalog
+        func describe(_ id: String) -> String { catalog[id].map { "\(id) (\($0.extent))" } ?? id }
+        let clusters = timelines.map { "\($0.key) has \($0.value.map(describe).joined(separator: ", then "))" }.sorted()
         throw RecoveryError(
             .refused, "",
             "the store has backups of clusters in several namespaces. Choose a timeline with --timeline ID (in a spec: "

@@ -112,6 +112,8 @@ extension HostRestore {
         if !lineage.record.accepts(data.clusterID) {
             restore.replacesRunningCluster = try self.authorizeReplacement(by: members, situation)
         }
+        let isServing = situation.live.hasQuorum && situation.live.revision >= data.revision
+        if !isServing { self.markEndOfBackups(&restore, of: data) }
         let plan = Plan(
             situation: situation, selection: selection, data: data, restore: restore, isJoining: joined != nil,
             excluded: excluded, apiServer: server, encryption: encryption, warnings: warnings, startWarnings: startWarnings)
@@ -324,7 +326,7 @@ extension HostRestore {
                 "Nothing is backed up until \(destination.path) is back. Then quorate.service on this host records the restore "
                     + "there, and backs up this cluster, even if the old one serves again.",
                 "If the service is not running then, run this. It changes no data:",
-                "  sudo quorate restore-host --cluster-id \(clusterID) --approve", self.rollbackNotice,
+                "  sudo quorate restore-host --cluster-id \(clusterID) --approve", self.checkNotice,
             ]
         }
         if let recordFailure {
@@ -339,10 +341,10 @@ extension HostRestore {
         guard let destination else {
             return [
                 "This host has no spec for the backups. Unless another host has, resume them in \(self.source.store.path) with:",
-                "  \(shellCommand(self.source.commands.protect))", self.rollbackNotice,
+                "  \(shellCommand(self.source.commands.protect))", self.checkNotice,
             ]
         }
-        return ["Backups resume by themselves in \(destination.path), where quorate.service is running.", self.rollbackNotice]
+        return ["Backups resume by themselves in \(destination.path), where quorate.service is running.", self.checkNotice]
     }
 
     // MARK: Applying
@@ -360,7 +362,7 @@ extension HostRestore {
         // After a crash between the renames, the replaced data has been moved aside already.
         let replaced = try host.lastUsedData().flatMap { self.io.clusterID(of: $0) }
         noted.replacedClusterID = replaced ?? plan.situation.lineage.record.current?.clusterID
-        self.addToJournal(noted)
+        Self.addToJournal(noted, self.io)
         try self.io.withoutInterruption {
             try host.replaceData(with: "\(plan.data.dataDirectory)/member", keepingAs: kept, note: self.io.note)
         }

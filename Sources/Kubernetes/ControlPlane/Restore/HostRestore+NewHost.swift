@@ -63,8 +63,9 @@ extension HostRestore {
         restore.members = selection.initialCluster ?? ""
         restore.parameters = selection.parameters(of: data)
         restore.replacesRunningCluster = self.options.replacesRunningCluster
+        self.markEndOfBackups(&restore, of: data)
         let failure = try self.record(restore, in: lineage)
-        self.addToJournal(restore)
+        Self.addToJournal(restore, self.io)
         let configuration = encryption.contents.kubeadm
         let result = try plane.install(data: "\(data.dataDirectory)/member", configuration: configuration, time: self.time)
         self.io.print(field: "Added keys", encryption.addedKeys)
@@ -193,6 +194,6 @@ extension HostRestore {
                 "If that is only a copy, give protect the original store, after recording the restore there: repeat this command "
                     + "with the original as --from, and with --cluster-id \(clusterID).")
         }
-        return lines + [self.rollbackNotice]
+        return lines + [self.checkNotice]
     }
 }

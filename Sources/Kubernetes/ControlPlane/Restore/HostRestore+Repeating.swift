@@ -4,12 +4,12 @@ internal import Platform
 // Recognizes a command that this host has carried out already. Restoring again would discard the writes since.
 extension HostRestore {
     /// Notes a restore on this host before its data is put in place. An entry counts only while the member has that data.
-    func addToJournal(_ restore: RecordedRestore) {
-        let journal = self.io.journal
+    static func addToJournal(_ restore: RecordedRestore, _ io: any HostRestoreIO) {
+        let journal = io.journal
         do throws(BackupError) {
             try StoreRecord.record(restore, of: journal.cluster, after: try journal.read(), in: try journal.open())
         } catch {
-            self.io.note("The restore is not noted on this host, so only the backup store can know of it: \(error.message)")
+            io.note("The restore is not noted on this host, so only the backup store can know of it: \(error.message)")
         }
     }
 
@@ -17,7 +17,7 @@ extension HostRestore {
     /// - Returns: Nil if there is none, or if a later one has replaced it or is about to.
     func restore(thatProduced clusterID: String?, in record: StoreRecord) -> RecordedRestore? {
         guard let id = clusterID else { return nil }
-        var noted = (try? self.io.journal.read())?.restores.last { $0.clusterID == id }
+        var noted = (try? self.io.journal.read())?.restores.last { $0.clusterID == id && !$0.isUndo }
         // Only the store knows how a restore has ended.
         noted?.state = record.current?.clusterID == id ? .completed : .pending
         let recorded = record.restores.last { $0.clusterID == id && !$0.members.isEmpty }
@@ -37,7 +37,8 @@ extension HostRestore {
 
     /// Whether this is a `--new-restore` whose earlier attempt was noted, but has not replaced the data of this restore.
     func retriesNewRestore(after restore: RecordedRestore) -> Bool {
-        guard self.options.beginsNewRestore, let last = (try? self.io.journal.read())?.restores.last else { return false }
+        guard self.options.beginsNewRestore, let last = (try? self.io.journal.read())?.restores.last(where: { !$0.isUndo })
+        else { return false }
         return last.clusterID != restore.clusterID
     }
 

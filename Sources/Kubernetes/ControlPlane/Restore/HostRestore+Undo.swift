@@ -32,6 +32,9 @@ extension HostRestore {
                   sudo quorate restore-host --undo\(pin)\(override) --approve
                 """)
         }
+        if let id = io.clusterID(of: kept), let left = io.clusterID(of: "\(host.dataDirectory)/member") {
+            self.addToJournal(self.undo(to: id, from: left, io), io)
+        }
         try io.withoutInterruption { try host.replaceData(with: kept, keepingAs: aside, note: io.note) }
         io.print([
             "\(host.name) has the data from before the restore again. It serves once a majority of the hosts has.",
@@ -66,6 +69,13 @@ extension HostRestore {
             """)
     }
 
+    private static func undo(to id: String, from left: String, _ io: any HostRestoreIO) -> RecordedRestore {
+        var undo = RecordedRestore(clusterID: id, replacedClusterID: left, host: io.hostName, time: io.now)
+        undo.target = RecordedRestore.undoTarget
+        undo.replacesRunningCluster = true
+        return undo
+    }
+
     private static func recordUndo(on host: KubeadmHost, in store: LineageStore?, _ io: any HostRestoreIO) throws {
         guard let store, let id = io.clusterID(of: "\(host.dataDirectory)/member") else { return }
         // Only clusters that this host has left are its to replace.
@@ -73,9 +83,7 @@ extension HostRestore {
         do throws(BackupError) {
             guard let record = store.readIfInUse() else { throw BackupError(.refused, "\(store.path) is unavailable") }
             if let current = record.current, left.contains(current.clusterID) {
-                var undo = RecordedRestore(clusterID: id, replacedClusterID: current.clusterID, host: io.hostName, time: io.now)
-                undo.target = RecordedRestore.undoTarget
-                undo.replacesRunningCluster = true
+                let undo = self.undo(to: id, from: current.clusterID, io)
                 try StoreRecord.record(undo, of: store.cluster, after: record, in: try store.open())
             } else if let pending = record.pendingRestore, left.contains(pending.clusterID) || pending.replacedClusterID == id {
                 // The host that began it may be lost, or may never have replaced its data.

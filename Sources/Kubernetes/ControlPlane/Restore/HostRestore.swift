@@ -116,9 +116,17 @@ package struct HostRestore {
             ])
     }
 
-    var rollbackNotice: String {
-        "The earlier backups are kept until you accept the rollback. For that command, and the state of the backups: "
-            + shellCommand(["sudo", "quorate", "describe", self.source.store.cluster])
+    /// Notes that a restore is meant to keep every write, so that the controller reports any later ones that the store gets.
+    /// The target does not show that, because a preview prints a command with the exact revision.
+    func markEndOfBackups(_ restore: inout RecordedRestore, of data: RestoredMember) {
+        guard self.options.isApproved, !restore.replacesRunningCluster, !self.options.allowsOtherCluster,
+            let timeline = data.timeline, self.source.endsAt(data.revision, of: timeline)
+        else { return }
+        restore.parameters[RecordedRestore.endOfBackups] = "true"
+    }
+
+    var checkNotice: String {
+        "To check the backups afterwards: " + shellCommand(["sudo", "quorate", "check", self.source.store.cluster])
     }
 }
 

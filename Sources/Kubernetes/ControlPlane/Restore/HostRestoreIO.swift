@@ -45,6 +45,8 @@ package protocol HostRestoreSource {
     func lastRevision(continuedBy member: String, of clusterID: String) -> Int64?
     /// The last timeline of the cluster with this etcd cluster ID.
     func timeline(of clusterID: String) -> String?
+    /// Whether the backups have nothing later than this revision of a timeline.
+    func endsAt(_ revision: Int64, of timeline: String) -> Bool
 }
 
 /// A backup store that has, or is to get, the record of a cluster's restores.

@@ -176,6 +176,11 @@ package struct StoredControlPlane: HostRestoreSource {
         return catalog[labels.clusterID].map { Int64(clamping: $0.lastKnownEntry) }
     }
 
+    package func endsAt(_ revision: Int64, of timeline: String) -> Bool {
+        guard self.listed.snapshots.last?.labels.clusterID == timeline else { return false }
+        return CatalogReader(self.listed, disk: self.access.disk).catalog[timeline]?.lastKnownEntry ?? 0 <= revision
+    }
+
     package func timeline(of clusterID: String) -> String? {
         self.listed.snapshots.last { $0.labels.externalClusterID == clusterID }?.labels.clusterID
     }

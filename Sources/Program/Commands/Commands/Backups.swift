@@ -20,8 +20,9 @@ struct BackupsCommand: ControllerCommand {
             not have. --remove-predecessors lists them, asks for confirmation unless --approve is given, and has the controller \
             remove them with their WAL archives.
 
-            After an external cluster was restored or replaced, retention keeps all its earlier backups. --accept-rollback, \
-            with the ID from the RollbackDetected condition, lets retention remove them, which it may do at once.
+            If an external cluster was restored or replaced without restore-host, retention keeps all its earlier backups. \
+            --accept-rollback, with the ID from the RollbackDetected condition, lets retention remove them, which it may \
+            do at once.
 
             If a backup store has lost all its files, as when its volume is not mounted, nothing is written to it. \
             --accept-empty-store begins again there, with a new snapshot.

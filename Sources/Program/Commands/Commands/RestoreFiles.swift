@@ -22,7 +22,7 @@ struct RestoreFiles: AsyncParsableCommand {
             members from it with `etcdutl snapshot restore`, or give it to kubespray, K3s, RKE2 or Talos.
 
             If an external cluster was restored or replaced, its store has timelines from before and after that rollback. \
-            Until the rollback is accepted, a restore of the latest point lists them, and --timeline must choose one.
+            While it waits for acceptance, a restore of the latest point lists them, and --timeline must choose one.
 
             --spec without --from reads the backups of the spec's cluster. For the latest point, it uses a copy that has later \
             writes than the first store, and says so.

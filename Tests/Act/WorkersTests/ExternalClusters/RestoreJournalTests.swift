@@ -72,13 +72,43 @@ struct RestoreJournalTests {
         #expect(RestoreJournal.successor(of: 0xa1, in: [0xc1], among: []) == nil)
     }
 
-    @Test("Revisions can be compared only as far back as a member's own data was used")
-    func recoveredRevisions() {
-        var noted = [Self.restore("b1", replacing: "a1"), Self.restore("c1", replacing: "b1")]
-        noted[0].parameters = ["revision": "8"]
-        noted[1].parameters = ["revision": "1020"]
-        #expect(RestoreJournal.recoveredRevisions(of: "c1", among: noted) == ["a1": 8, "b1": 1020])
-        noted[1].parameters["snapshot"] = "s1"
-        #expect(RestoreJournal.recoveredRevisions(of: "c1", among: noted).isEmpty)
+    private static func command(_ id: String, replacing old: String, target: String = "latest") -> RecordedRestore {
+        var restore = Self.restore(id, replacing: old, .completed)
+        restore.target = target
+        return restore
+    }
+
+    /// The steps of the lineage, newest first, each as its target; one that a controller has found is empty.
+    private func lineage(of id: String, stored: [RecordedRestore], noted: [RecordedRestore]) throws -> [String]? {
+        let journal = MemoryFiles()
+        for restore in noted {
+            let record = try StoreRecord.read(of: RestoreJournal.name, in: journal)
+            try StoreRecord.record(restore, of: RestoreJournal.name, after: record, in: journal)
+        }
+        return RestoreJournal.lineage(in: StoreRecord(current: Self.cluster(id), restores: stored), journal)?.restores
+            .map(\.target)
+    }
+
+    @Test("The lineage has what only the store or only the journal knows")
+    func lineage() throws {
+        let (first, second) = (Self.command("b1", replacing: "a1", target: "10m"), Self.command("c1", replacing: "b1"))
+        #expect(try self.lineage(of: "b1", stored: [first], noted: []) == ["10m"])
+        #expect(try self.lineage(of: "b1", stored: [], noted: [first]) == ["10m"])
+        let told = Self.command("c1", replacing: "a1")
+        #expect(try self.lineage(of: "c1", stored: [told], noted: [first, second]) == ["latest", "10m"])
+        let (undo, found) = (
+            Self.command("a1", replacing: "b1", target: "undo"), Self.restore("a1", replacing: "b1", .completed)
+        )
+        #expect(try self.lineage(of: "a1", stored: [first, found], noted: [first, undo]) == ["undo"])
+    }
+
+    @Test("A cluster that returns by itself is not taken for the restore that once made it")
+    func returnedCluster() throws {
+        let (first, second) = (Self.command("b1", replacing: "a1"), Self.command("c1", replacing: "b1"))
+        let (back, again) = (Self.restore("b1", replacing: "c1", .completed), Self.restore("c1", replacing: "b1", .completed))
+        #expect(try self.lineage(of: "b1", stored: [first, second, back], noted: [first])?.first == "")
+        let undo = Self.command("b1", replacing: "c1", target: "undo")
+        #expect(
+            try self.lineage(of: "b1", stored: [first, second, undo, again, back], noted: [first, second, undo])?.first == "")
     }
 }

@@ -19,6 +19,9 @@ struct ExternalPlay {
     var users: UserFingerprint?
     var election: ElectionObservation?
     var snapshots: [SnapshotManifest] = []
+    var segments: [SegmentSummary] = []
+    /// False while snapshots fail to arrive in the store.
+    var storesSnapshots = true
     var events: [String] = []
     private var memory = ClusterMemory()
     private var requests = Requests()
@@ -53,6 +56,7 @@ struct ExternalPlay {
         observed.probes = [MemberProbe(name: "m1", status: status)]
         observed.probes[0].endpoint = "https://10.0.0.1:2379"
         observed.snapshots = SnapshotListing(snapshots: self.snapshots, damaged: [:])
+        observed.archives.segments = self.segments
         if let end = self.timelineEnd {
             let start = LogPosition(index: 0, term: 0)
             observed.archive = ArchiveObservation(base: start, position: start, clusterID: "", openedAt: self.now)
@@ -97,6 +101,7 @@ struct ExternalPlay {
     }
 
     private mutating func takeSnapshot(_ name: String, _ labels: SnapshotLabels) {
+        guard self.storesSnapshots else { return }
         self.count += 1
         let contents = SnapshotContents(
             revision: self.revision, compactRevision: 0, raftIndex: self.raftIndex, raftTerm: self.raftTerm, keys: 1, rows: 1,
@@ -144,20 +149,6 @@ struct RollbackTests {
         play.loseStatus()
         play.run()
         #expect(play.timelines == [earlier, play.cluster.status.timelineID] && play.isRaised)
-    }
-
-    @Test("The notice names the revisions that the backups have beyond a survivor's own data", arguments: [false, true])
-    func knownLoss(isBehind: Bool) {
-        var play = ExternalPlay()
-        let earlier = play.cluster.status.timelineID ?? ""
-        var lease = ElectionObservation.Lease(BackupWriter(uid: "0f3d", term: 0, host: "m1", isPassive: false))
-        lease.recoveredRevisions = ["7": isBehind ? 840 : 900]
-        play.election = .elected(lease)
-        play.clusterID = 8
-        play.run()
-        let message = play.cluster.status.conditions[.rollbackDetected]?.message ?? ""
-        #expect(play.isRaised && message.contains("It lacks") == isBehind)
-        #expect(message.contains("revisions 841 to 900 of timeline \(earlier).") == isBehind)
     }
 
     @Test("The command for the latest point asks for a timeline until the rollback is accepted")

@@ -25,12 +25,12 @@ extension EndToEnd {
                     try #require(refusal.status != 0 && refusal.text.contains("quorate rehearse"), "\(refusal.text)")
                 }
                 try await self.rehearseUnprivileged(try self.command("quorate rehearse", in: advice), on: spare)
-                let timeline = try await self.rollBack(hosts, spare: spare)
+                try await self.rollBack(hosts, spare: spare)
 
                 // A writer that crashed keeps its lease, and waiting for that to expire takes too long for a short run.
                 if !isLongRun { try await hosts[0].run("systemctl stop quorate") }
                 for host in hosts { host.destroy() }
-                let preview = try await spare.attempt("\(restore) --timeline \(timeline)").text
+                let preview = try await spare.attempt(restore).text
                 try await spare.run("test ! -e /etc/kubernetes; test ! -e /var/lib/etcd")
                 let steps = try await spare.run(try self.command("sudo quorate restore-host", in: preview))
                 try await spare.run(try self.command("sudo kubeadm init", in: steps))
@@ -150,8 +150,7 @@ extension EndToEnd {
         }
 
         /// Rotates the encryption key, and runs the same rollback command on every host.
-        /// - Returns: The timeline in which the backups continue.
-        private func rollBack(_ hosts: [Host], spare: Host) async throws -> String {
+        private func rollBack(_ hosts: [Host], spare: Host) async throws {
             let revision = try #require(try await self.json("ctl get / -w json", on: hosts[0])["header"]?["revision"]?.int)
             for host in hosts { try await host.run("set-keys key2") }
             try await hosts[0].run("put-secret db key2; put-secret stray unknown; quorate snapshot control-plane --wait")
@@ -166,11 +165,8 @@ extension EndToEnd {
             }
             let written = try #require(
                 try await self.json("ctl put /after rollback -w json", on: hosts[1])["header"]?["revision"]?.int)
-            let timeline = try await poll(every: .milliseconds(250), "the backups resume") {
-                try await self.json("quorate get ec control-plane -o json", on: hosts[0])["status"]?["rollbackID"]?.string
-            }
-            try await spare.wait(until: "\(Self.rehearse) --timeline \(timeline) --to-revision \(written)")
-            return timeline
+            try await spare.wait(until: "\(Self.rehearse) --to-revision \(written)")
+            #expect(try await !hosts[0].run("quorate describe control-plane").contains("RollbackDetected"))
         }
 
         private func json(_ script: String, on host: Host) async throws -> Node {

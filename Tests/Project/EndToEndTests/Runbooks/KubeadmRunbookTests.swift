@@ -32,7 +32,7 @@ extension EndToEnd {
                 try await Runbook.kubeadmQuorum.follow(on: hosts[0])
                 try await self.expectData(on: hosts[0])
                 #expect(try await hosts[0].run("ctl get /last --print-value-only") == "write\n")
-                if isLongRun { try await Runbook.kubeadmAcceptance.follow(on: hosts[0]) }
+                if isLongRun { try await self.expectBackups(on: hosts[0]) }
             }
         }
 
@@ -46,7 +46,7 @@ extension EndToEnd {
                 try await Runbook.kubeadmRollback.follow(
                     on: hosts[0], hosts[1], hosts[2], values: ["2027-01-04T19:26:29Z": time])
                 for host in hosts { try await self.expectData(on: host) }
-                try await Runbook.kubeadmAcceptance.follow(on: hosts[0])
+                try await self.expectBackups(on: hosts[0])
             }
         }
 
@@ -60,7 +60,7 @@ extension EndToEnd {
                 let host = try await site.addHost("cp-4")
                 try await Runbook.kubeadmHosts.follow(on: host)
                 try await self.expectData(on: host)
-                try await Runbook.kubeadmAcceptance.follow(on: host)
+                try await self.expectBackups(on: host)
             }
         }
 
@@ -85,6 +85,15 @@ extension EndToEnd {
         private func wait(for revision: Int, on host: Host) async throws {
             try await host.wait(
                 until: "quorate verify /mnt/backups --identity control-plane.agekey | grep 'revision \(revision),'")
+        }
+
+        /// Nobody was paged for the restore, and the next one needs no timeline.
+        private func expectBackups(on host: Host) async throws {
+            try await Runbook.kubeadmBackups.follow(on: host)
+            let description = try await host.run("quorate describe control-plane")
+            #expect(!description.contains("RollbackDetected") && !description.contains("Rolled back"), "\(description)")
+            try await host.run(
+                "quorate restore-files --from /mnt/backups --identity control-plane.agekey --snapshot-file /run/db")
         }
 
         private func expectData(on host: Host) async throws {

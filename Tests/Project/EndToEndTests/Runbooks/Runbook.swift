@@ -18,7 +18,7 @@ enum Runbook: String, CaseIterable {
     case kubeadmQuorum = "kubeadm.md: Recover from quorum loss"
     case kubeadmRollback = "kubeadm.md: Roll back to a point in time"
     case kubeadmHosts = "kubeadm.md: Recover from the loss of all hosts"
-    case kubeadmAcceptance = "kubeadm.md: Accept the rollback"
+    case kubeadmBackups = "kubeadm.md: Check the backups"
 
     /// The commands of all pages, by the raw value that their section has or should have.
     static let sections: [String: [Transcript.Step]] = {
