@@ -10,6 +10,8 @@ package struct Rollback: Sendable, Hashable {
     package var earlierTimelines: [String] = []
     /// Of those, each that was the last before this or an earlier rollback.
     package var abandonedTimelines: [String] = []
+    /// Of those, each whose loss nobody had agreed to by the time of this rollback.
+    package var candidateTimelines: [String] = []
     /// Whether a manifest names it. Otherwise only a comparison of the timelines shows it, or it has no snapshot yet.
     package var isRecorded = false
     /// The etcd cluster ID after it; nil until that has a snapshot.
@@ -89,10 +91,14 @@ extension BackupCatalog {
         guard let last = starts.last else { return nil }
         var rollback = Rollback(last.id, at: last.place, in: timelines)
         rollback.abandonedTimelines = starts.filter { $0.place > 0 }.map { timelines[$0.place - 1].clusterID }
+        let earlier = Array(timelines[..<last.place])
+        let unaccepted = starts.dropLast().reversed().prefix { !Rollback($0.id, at: $0.place, in: earlier).isAccepted }
+        rollback.candidateTimelines = (unaccepted.reversed() + [last]).filter { $0.place > 0 }.map {
+            timelines[$0.place - 1].clusterID
+        }
         guard let lineage, !rollback.isAccepted, rollback.origin == nil,
             rollback.clusterID ?? lineage.clusterID == lineage.clusterID
         else { return rollback }
-        let earlier = Array(timelines[..<last.place])
         if let previous = earlier.last, previous.externalClusterID == lineage.clusterID {
             // Every restore makes a new cluster ID. Only the undo of one that was never backed up continues the old one.
             guard lineage.restores.first?.isUndo == true, !rollback.isRecorded,
@@ -104,7 +110,6 @@ extension BackupCatalog {
         // A restore that was to keep every write has not seen a later timeline.
         if origin.latestRevision != nil, !earlier.isEmpty, source != earlier.count - 1 { return rollback }
         // Data from after an unaccepted rollback lacks whatever that has lost.
-        let unaccepted = starts.dropLast().reversed().prefix { !Rollback($0.id, at: $0.place, in: earlier).isAccepted }
         if let source, unaccepted.contains(where: { (1..<source + 1).contains($0.place) }) { return rollback }
         rollback.setOrigin(origin, in: earlier)
         return rollback

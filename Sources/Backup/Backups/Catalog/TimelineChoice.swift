@@ -28,7 +28,7 @@ package struct TimelineChoice {
         case .time, .beforeDelete: return nil
         case .latest:
             guard !rollback.isAccepted else { return nil }
-            throw self.refusal("its latest backup may lack data", among: self.ends(rollback))
+            throw self.refusal("its latest backup may lack data", among: self.withNewest(rollback.candidateTimelines))
         case .revision(let revision):
             let entry = UInt64(clamping: revision)
             let reaching = self.catalog.timelines.filter { timeline in
@@ -50,15 +50,14 @@ package struct TimelineChoice {
     /// - Returns: A sentence, and whether it may be a loss that the user does not know of.
     package func notice(restoring id: String) -> (text: String, isLoss: Bool)? {
         guard let rollback, self.catalog[id] != nil else { return nil }
-        let others = self.describe(self.ends(rollback).filter { $0 != id })
+        let others = self.describe(self.withNewest(rollback.abandonedTimelines).filter { $0 != id })
         let text = "the cluster was rolled back, and this is timeline \(id). \(Self.flag) chooses another: \(others)"
         return (text, !rollback.isAccepted)
     }
 
-    /// The last timeline before each rollback, and the newest.
-    private func ends(_ rollback: Rollback) -> [String] {
+    private func withNewest(_ ids: [String]) -> [String] {
         let later = self.catalog.timelines.last { $0.allSnapshots.contains(where: \.hasManifest) }
-        return rollback.abandonedTimelines + (later.map { [$0.clusterID] } ?? [])
+        return ids + (later.map { [$0.clusterID] } ?? [])
     }
 
     private func refusal(_ cause: String, among ids: [String]) -> RestoreRefusal {

@@ -11,4 +11,11 @@ internal import Testing
         let users = UserFingerprint(users: ["root", "current"], roles: ["app"], status: .init(revision: 10, isEnabled: true))
         #expect(manifest.labels.users == users)
     }
+
+    @Test("The origin of a restore that commit 41cd2c2 recorded is read")
+    func restoreOrigin() throws {
+        let path = Repository.path("Tests/Project/EndToEndTests/Stored/41cd2c2.snapshot")
+        let manifest = try #require(try SnapshotManifest.beside(path, disk: RealDisk()))
+        #expect(manifest.labels.restoreOrigin == RestoreOrigin(timelineID: "6b427e539a316dd2", latestRevision: 3))
+    }
 }

@@ -132,11 +132,16 @@ struct OwnRollbackTests {
 
     @Test("It does not hide that the old cluster returns")
     mutating func returned() {
+        self.play.cluster.spec.backup?.retention = Retention(keepLast: 20)
         self.restore(.toPoint)
         self.settle()
         let restored = self.play.cluster.status.timelineID
         self.replace(with: 7, target: "")
         self.settle()
         #expect(self.play.isRaised && self.play.timelines.contains(restored))
+        // The user has given up the first timeline already.
+        for text in [self.message, self.refusal?.message ?? ""] {
+            #expect(text.contains(restored ?? "") && !text.contains(self.first), "\(text)")
+        }
     }
 }

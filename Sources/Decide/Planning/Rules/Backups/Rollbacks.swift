@@ -115,7 +115,7 @@ extension RuleContext {
                 "The backups have later writes than the restore had: the cluster lacks revisions \(lost.lowerBound) to "
                 + "\(lost.upperBound) of timeline \(timeline)."
         }
-        let timelines = rollback.abandonedTimelines.map { "--timeline \(self.describe(timeline: $0))" }.joined(
+        let timelines = rollback.candidateTimelines.map { "--timeline \(self.describe(timeline: $0))" }.joined(
             separator: " or ")
         let restore = timelines.isEmpty ? "" : " To restore them, use \(external.restoreProgram) with \(timelines)."
         let place = self.status.backup.writer.flatMap { $0.isPassive && !$0.host.isEmpty ? " on \($0.host)" : nil } ?? ""
