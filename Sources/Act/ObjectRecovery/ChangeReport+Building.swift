@@ -34,5 +34,10 @@ extension ChangeReport {
             groups: Array(largest.prefix(request.limit)), totalGroups: groups.count, objects: items, totalObjects: listed.count,
             bursts: bursts.mostRelevant(request.limit),
             routineResources: found.routine.isEmpty ? nil : Set(found.routine.map(\.resource.description)).sorted())
+        if let first = changes.first, let last = changes.lastRevision {
+            self.period = ReportedPeriod(firstRevision: first.revision, lastRevision: last, firstTime: first.time?.rfc3339)
+        }
+        let missing = changes.missingRevisions.map { ReportedPeriod(firstRevision: $0.lowerBound, lastRevision: $0.upperBound) }
+        self.missingRevisions = missing.isEmpty ? nil : missing
     }
 }

@@ -95,7 +95,8 @@ struct IncidentReader {
             else { return nil }
             return request.period.uncertainRevision(among: undated, dated: changes.dated)
         }
-        if request.firstRevision == nil, let undated = uncertain.max() {
+        // Without any times, even an empty plan would claim to know the period.
+        if request.firstRevision == nil, let undated = uncertain.max() ?? (changes.dated == nil ? first.revision : nil) {
             throw RecoveryError(
                 .refused, "",
                 "the WAL archive has no time for revision \(undated), so it may be outside the period. Give --since-revision "

@@ -109,6 +109,10 @@ package struct ChangeReport: Sendable, Hashable, Codable {
     package var bursts: [Burst]?
     /// The resources of the objects that are in no burst because similar ones are created and deleted all the time.
     package var routineResources: [String]?
+    /// The first and the last revision of the period that were read, of any key; nil if there are none.
+    package var period: ReportedPeriod?
+    /// The revisions that may be in the period, and that no source has. The report is incomplete unless this is nil.
+    package var missingRevisions: [ReportedPeriod]?
 }
 
 /// The versions of one object.

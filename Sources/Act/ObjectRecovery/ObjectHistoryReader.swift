@@ -326,7 +326,11 @@ package struct ObjectHistoryReader {
         try changes.lookForObjects(in: self.history, layout)
         guard changes.hasSeenKeys else { throw RecoveryError(.notFound, "", "the history has no keys in this period") }
         guard changes.hasSeenObjects else { throw self.noObjects }
-        return ChangeReport(changes, filter, self.request)
+        let report = ChangeReport(changes, filter, self.request)
+        if self.definitions == nil, report.totalObjects == 0 {
+            self.history.notes.append("these files may end before the period does, and later changes are unknown")
+        }
+        return report
     }
 
     private func usage() throws(RecoveryError) -> UsageReport {

@@ -53,6 +53,8 @@ struct PeriodChanges {
     private(set) var hasSeenObjects = false
     /// False if the cluster was rolled back in the period.
     private(set) var isOrdered = true
+    /// See ``HistoryReader/missingRevisions``.
+    private(set) var missingRevisions: [ClosedRange<Int64>] = []
 
     /// Blocks.
     /// - Parameters:
@@ -82,6 +84,7 @@ struct PeriodChanges {
             }
         }
         self = summary
+        self.missingRevisions = history.missingRevisions
         self.outcomes = byKey.compactMap { key, outcome in layout.parse(key).map { ($0, outcome) } }
     }
 

@@ -21,7 +21,8 @@ struct ObjectRecoveryGoldenTests {
             ChangeReport.self,
             """
             {"groups": [\(changeReportGroup)], "totalGroups": 1, "objects": [\(changeReportItem)], "totalObjects": 1,
-            "bursts": [\(changeReportBurst)], "routineResources": ["a"]}
+            "bursts": [\(changeReportBurst)], "routineResources": ["a"], "period": \(reportedPeriod),
+            "missingRevisions": [\(reportedPeriod)]}
             """)
         let versionReportItem = try golden(
             VersionReport.Item.self,

@@ -22,6 +22,8 @@ struct ChangeScan {
     private(set) var hasGoneBack = false
     /// The path whose snapshot has the state before the period, if that was not needed and so not read.
     private(set) var unreadStart: RecoveryPath?
+    /// The revisions that may be in the period, and that no source has.
+    private(set) var missingRevisions: [ClosedRange<Int64>] = []
     private(set) var notes: [String] = []
 
     init(keys: KeyRange, period: HistoryPeriod) {
@@ -34,6 +36,7 @@ struct ChangeScan {
         let (last, compacted, existing) = (self.revision, database.compactRevision, self.existing.take())
         let precedesPeriod = self.period.follows(snapshotAt: database.revision, time: time)
         if !precedesPeriod, max(last, 1) < compacted, compacted >= self.period.firstRevision ?? 0 {
+            self.missingRevisions.append((max(last, 1) + 1)...compacted)
             let effect = existing == nil ? "any changes in them may be missing" : "only the result of any changes is shown"
             self.notes.append(
                 last == 0

@@ -64,6 +64,8 @@ package final class HistoryReader {
     private var timeline: String?
     /// See ``ChangeScan/unreadStart``.
     private var unreadStart: (path: RecoveryPath, keys: KeyRange)?
+    /// The revisions that may be in the last period that was read, and that no source has.
+    package private(set) var missingRevisions: [ClosedRange<Int64>] = []
     /// Where the results are incomplete: a sentence each.
     package var notes: [String] = []
 
@@ -155,6 +157,10 @@ package final class HistoryReader {
             if target == .latest { return live }
             guard self.hasSources else {
                 let range = "revision \(max(1, live.compactRevision)) to \(live.revision)"
+                if case .time = target {
+                    throw RecoveryError(
+                        .unreachable, "", "the cluster's history has no times. It goes from \(range): give a revision instead")
+                }
                 throw RecoveryError(.unreachable, "", "\(target) is not in the cluster's history, which goes from \(range)")
             }
         }
@@ -427,6 +433,7 @@ package final class HistoryReader {
         }
         if let live, !scan.isFinished { try scan.read(live, time: nil, visit) }
         self.notes += scan.notes
+        self.missingRevisions = scan.missingRevisions
         self.timeline = scan.timeline
         self.unreadStart = scan.unreadStart.map { ($0, keys) }
         return !scan.hasGoneBack

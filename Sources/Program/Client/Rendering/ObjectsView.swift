@@ -22,7 +22,9 @@ package struct ObjectsView {
     package func lines(_ report: ChangeReport, undo: (ChangeReport.Burst) -> String) -> [String] {
         guard report.totalObjects > 0 else {
             let period = (self.request.since.map { " since \($0)" } ?? "") + (self.request.until.map { " until \($0)" } ?? "")
-            return ["No \(self.request.isDeletedOnly ? "deletions" : "changes") found\(period)."]
+            let read = report.period.map { " (\(Self.revisions(of: $0)))" } ?? ""
+            let scope = report.missingRevisions == nil ? period : " in the revisions that could be read\(read)"
+            return ["No \(self.request.isDeletedOnly ? "deletions" : "changes") found\(scope)."] + Self.missing(from: report)
         }
         let groups = report.groups.map { [$0.namespace, $0.resource, "\($0.created)", "\($0.changed)", "\($0.deleted)"] }
         let objects = report.objects.map { item -> [String] in
@@ -40,7 +42,7 @@ package struct ObjectsView {
             lines.append(
                 "A row sums up the period, and has the time of the last write or deletion; `objects history` lists each.")
         }
-        lines += Self.undated(report.objects.map(\.time))
+        lines += Self.undated(report.objects.map(\.time)) + Self.missing(from: report)
         if let resources = report.routineResources {
             lines += ["", "Some \(Self.some(resources)) are created and deleted all the time. No undo is suggested for those."]
         }
@@ -232,6 +234,16 @@ package struct ObjectsView {
 
     private static func omission(_ which: String, _ shown: Int, of total: Int, _ noun: String) -> [String] {
         shown < total ? ["The \(which) \(shown) of \(Human.count(total, noun)). --limit shows more."] : []
+    }
+
+    private static func revisions(of period: ReportedPeriod) -> String {
+        "\(period.firstRevision)" + (period.lastRevision > period.firstRevision ? " to \(period.lastRevision)" : "")
+    }
+
+    private static func missing(from report: ChangeReport) -> [String] {
+        guard let missing = report.missingRevisions else { return [] }
+        let ranges = Self.some(missing.map(Self.revisions))
+        return ["Changes may be missing: the period may include revisions that could not be read (\(ranges))."]
     }
 
     private static func undated(_ times: [String?]) -> [String] {
