@@ -174,8 +174,8 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("SimulationTests", "ClusterState Controller Platform Resources Simulation StateStore TestSupport"),
         Module(
             "ClientTests",
-            "Backups CLITestSupport Client ClusterState Planning PlanningTestSupport Platform Recovery Resources Runtimes",
-            "TestSupport"),
+            "Backups CLITestSupport Client ClusterState ObjectRecovery Planning PlanningTestSupport Platform Recovery",
+            "Resources Runtimes TestSupport"),
         Module(
             "ServicesTests",
             "Agents Backups CLITestSupport Client ClusterState Controller Drills EtcdWire FakeBackupStore Network Platform",

@@ -24,9 +24,11 @@ struct HistorySources: Sendable {
     let running: any RunningCluster
     let progress: @Sendable (_ phase: String, _ done: Int64, _ total: Int64) -> Void
     let note: @Sendable (String) -> Void
+    private let storeProbe = ProbeResult()
 
     var cluster: EtcdCluster { self.running.resource }
     private var paths: ClusterPaths { ClusterPaths(self.cluster) }
+    var storePath: String { self.paths.backups.path }
     var replicaDirectory: String? { self.paths.replicaDirectory }
     var backupDisk: any Disk { self.running.backupDisk }
 
@@ -95,27 +97,35 @@ struct HistorySources: Sendable {
             return nil
         }
         var earlier: [EncryptionConfiguration] = []
-        do { earlier = try await self.storedEncryptionConfigurations() } catch {
+        do {
+            try await self.requireStore()
+            earlier = try await blocking { try self.running.storedEncryptionConfigurations() }
+        } catch {
             self.note("only the current keys for encryption at rest are used: \(Self.failure(error).message)")
         }
         return ObjectEncryption(current: current, earlier: earlier)
     }
 
-    /// A store that hangs must not hold up a request which the cluster's own history can answer.
-    private func storedEncryptionConfigurations() async throws -> [EncryptionConfiguration] {
-        let (results, first) = AsyncThrowingStream.makeStream(of: [EncryptionConfiguration].self)
-        Task {
-            do { first.yield(try await blocking { try self.running.storedEncryptionConfigurations() }) } catch {
-                first.finish(throwing: error)
+    /// Fails unless the backup store responds within seconds. It is asked once for each request.
+    private func requireStore() async throws(RecoveryError) {
+        if self.storeProbe.result.withLock({ $0 == nil }) {
+            let outage = await self.running.storeOutage().map {
+                RecoveryError(.disk, "", "\(self.storePath) is unavailable: \($0)")
             }
+            self.storeProbe.result.withLock { $0 = outage.map { .failure($0) } ?? .success(()) }
         }
-        let timer = Task {
-            try await self.running.clock.sleep(for: Self.archiveTimeout)
-            first.finish(throwing: RecoveryError(.unreachable, "", "the backup store does not respond"))
-        }
-        defer { timer.cancel() }
-        for try await configurations in results { return configurations }
-        throw CancellationError()
+        try self.storeProbe.result.withLock { $0 }?.get()
+    }
+
+    /// The snapshots in the backup store: the cluster's own, and those of other clusters.
+    func snapshots() async throws -> (own: [SnapshotManifest], others: [SnapshotManifest]) {
+        try await self.requireStore()
+        do { return try await self.running.snapshots() } catch let error as BackupError { throw RecoveryError(error) }
+    }
+
+    /// - Parameter effect: What cannot be checked without them.
+    func noteUnusedBackups(_ cause: RecoveryError, _ effect: String) {
+        self.note("the backups are not used (\(cause)). \(effect)")
     }
 
     /// - Returns: The path of a new snapshot.
@@ -136,8 +146,10 @@ struct HistorySources: Sendable {
 
     /// Waits a short time for the WAL archive to have what the members had.
     /// - Returns: Whether it has.
+    /// - Throws: At once if the backup store does not respond.
     @discardableResult
     func awaitArchive(_ members: Members) async throws -> Bool {
+        try await self.requireStore()
         let status = members.status
         let index = self.cluster.spec.external == nil ? status.raftIndex : UInt64(clamping: status.header.revision)
         let start = self.running.clock.uptime()
@@ -164,7 +176,7 @@ struct HistorySources: Sendable {
     /// The cluster's own snapshots and WAL archives.
     func backups(_ members: Members, includesEarlierTimelines: Bool) async throws -> BackupSource {
         let timeline = self.cluster.status.timelineID ?? String(members.status.header.clusterID, radix: 16)
-        let snapshots = try await self.running.snapshots().own
+        let snapshots = try await self.snapshots().own
         // A gap begins a new timeline of an external cluster, whose keys may have been deleted before it.
         let usesAll = includesEarlierTimelines || self.cluster.spec.external != nil
         var backups = self.running.backupSource(
@@ -213,6 +225,11 @@ struct HistorySources: Sendable {
     }
 }
 
+extension RecoveryError {
+    /// For an error of listing or reading backups: whether they cannot be read, as opposed to lacking what was asked for.
+    var isOfUnreadableBackups: Bool { [.disk, .damaged, .needsIdentity].contains(self.code) && !self.isOutOfSpace }
+}
+
 /// Whether a database can take more rows before it reaches its quota.
 struct QuotaHeadroom: Sendable {
     /// Bytes of the file, and those of them that hold data.
@@ -226,6 +243,11 @@ struct QuotaHeadroom: Sendable {
         let growth = max(0, needed - max(0, self.size - self.inUse))
         return self.size + growth < self.quota
     }
+}
+
+/// Nil until the backup store has been probed.
+private final class ProbeResult: Sendable {
+    let result = Mutex<Result<Void, RecoveryError>?>(nil)
 }
 
 /// Limits progress reports to ten a second.

@@ -39,6 +39,15 @@ extension RunningCluster {
 
 /// One request: chooses the cheapest sources that have the answer, reads them, and starts a recovery if that was asked for.
 private struct ObjectWork: Sendable {
+    /// What is known of the cluster before its history is read.
+    private struct Reading {
+        var members: HistorySources.Members
+        var scratch: UndeleteScratch
+        var definitions: [ResourceDefinition]
+        var decryption: ValueDecryption?
+        var needsBackups: Bool
+    }
+
     let sources: HistorySources
     let request: ObjectRequest
     let emit: @Sendable (ObjectEvent) -> Void
@@ -65,34 +74,16 @@ private struct ObjectWork: Sendable {
         let live = LiveObjects(client, self.request.layout, decryption: encryption?.history)
         let definitions = self.request.namesCustomResource ? try await live.definitions() : []
 
-        var files = HistoryInput()
-        files.decryption = encryption?.history
-        var isArchived = false
-        if try await !self.isInClusterHistory(live, definitions) {
-            if let revision = self.request.revision ?? self.request.firstRevision,
-                let restore = self.sources.cluster.status.lastRestore,
-                revision < restore.startRevision
-            {
-                self.emit(.note(text: "revision \(revision) is from before the cluster's last restore: give a time instead"))
-            }
-            isArchived =
-                try await self.sources.awaitArchive(members) && self.sources.cluster.status.backup.recoveryWindow != nil
-            if isArchived { files.recentKeyLists = await self.sources.recentKeyLists(members) }
-            // A revision does not say which timeline it means.
-            let isByTime = self.request.revision == nil && self.request.firstRevision == nil && record == nil
-            let backups: BackupSource? = try await self.sources.backups(members, includesEarlierTimelines: isByTime)
-            if let backups { files.sources = [.backups(backups)] }
-        } else if let events = try await self.getFromCluster(live, definitions, members) {
+        if self.request.verb == .reindex { return try await self.reindex(try await self.backups(members).input, scratch.path) }
+        let needsBackups = try await !self.isInClusterHistory(live, definitions)
+        if !needsBackups, let events = try await self.getFromCluster(live, definitions, members) {
             return events.forEach(self.emit)
         }
-        if self.request.verb == .reindex { return try await self.reindex(files, scratch.path) }
-        let snapshot = isArchived && self.request.verb != .usage ? nil : try await self.sources.snapshot(members, in: scratch)
-        guard self.request.verb.writes else {
-            return try await self.read(files, snapshot, scratch.path, definitions) { try $0.read() }.forEach(self.emit)
-        }
-        let past = try await self.read(files, snapshot, scratch.path, definitions) { reader in
-            try record.map(reader.pastObjects(undoing:)) ?? reader.pastObjects()
-        }
+        let reading = Reading(
+            members: members, scratch: scratch, definitions: definitions, decryption: encryption?.history,
+            needsBackups: needsBackups)
+        guard self.request.verb.writes else { return try await self.read(reading) { try $0.read() }.forEach(self.emit) }
+        let past = try await self.read(reading) { try record.map($0.pastObjects(undoing:)) ?? $0.pastObjects() }
         let recovery = ObjectWriteBack(
             self.request, past, client: client, clock: self.sources.running.clock, records: records, encryption: encryption,
             emit: self.emit
@@ -111,7 +102,7 @@ private struct ObjectWork: Sendable {
 
     /// Whether the running cluster is known to be enough, so that the backup store is not needed.
     private func isInClusterHistory(_ live: LiveObjects, _ definitions: [ResourceDefinition]) async throws -> Bool {
-        if [.undo, .reindex].contains(self.request.verb) { return false }
+        if self.request.verb == .undo { return false }
         if [.changes, .history, .usage].contains(self.request.verb) { return self.request.since == nil }
         if let revision = self.request.revision { return try await live.oldestRevision() <= revision }
         if let target = self.request.target { return target == .latest }
@@ -163,18 +154,55 @@ private struct ObjectWork: Sendable {
         self.emit(.reindexed(count: count))
     }
 
+    /// The cluster's backups, and whether they have all that the members had.
+    private func backups(_ members: HistorySources.Members) async throws -> (input: HistoryInput, isCurrent: Bool) {
+        let (status, revision) = (self.sources.cluster.status, self.request.revision ?? self.request.firstRevision)
+        if let revision, let restore = status.lastRestore, revision < restore.startRevision {
+            self.emit(.note(text: "revision \(revision) is from before the cluster's last restore: give a time instead"))
+        }
+        let isArchived = try await self.sources.awaitArchive(members) && status.backup.recoveryWindow != nil
+        let keyLists = isArchived ? await self.sources.recentKeyLists(members) : []
+        // A revision does not say which timeline it means.
+        let isByTime = revision == nil && (self.request.verb != .undo || self.request.record == nil)
+        let backups = try await self.sources.backups(members, includesEarlierTimelines: isByTime)
+        var input = HistoryInput(backups: backups)
+        input.recentKeyLists = keyLists
+        return (input, isArchived && !backups.snapshots.isEmpty)
+    }
+
+    /// Reads the backups if they are needed, and a snapshot of the cluster if they lack its newest writes or cannot be read.
     private func read<Value: Sendable>(
-        _ files: HistoryInput, _ snapshot: String?, _ scratch: String, _ definitions: [ResourceDefinition],
-        _ body: @escaping @Sendable (ObjectHistoryReader) throws -> Value
+        _ reading: Reading, _ body: @escaping @Sendable (ObjectHistoryReader) throws -> Value
     ) async throws -> Value {
-        let (disk, progress) = (self.sources.backupDisk, self.sources.makeProgressReport())
-        return try await blocking {
-            let history = try HistoryReader(
-                files, context: self.context, liveSnapshot: snapshot, scratch: "\(scratch)/then", disk: disk, progress: progress
-            )
-            let reader = ObjectHistoryReader(self.request, history: history, definitions: definitions)
-            defer { reader.notes.forEach(self.emit) }
-            return try body(reader)
+        var snapshot: String?
+        func read(_ sources: HistoryInput, withCluster: Bool) async throws -> Value {
+            if withCluster, snapshot == nil { snapshot = try await self.sources.snapshot(reading.members, in: reading.scratch) }
+            var input = sources
+            input.decryption = reading.decryption
+            let (disk, progress) = (self.sources.backupDisk, self.sources.makeProgressReport())
+            return try await blocking { [input, snapshot] in
+                let history = try HistoryReader(
+                    input, context: self.context, liveSnapshot: snapshot, scratch: "\(reading.scratch.path)/then", disk: disk,
+                    progress: progress)
+                let reader = ObjectHistoryReader(self.request, history: history, definitions: reading.definitions)
+                defer { reader.notes.forEach(self.emit) }
+                return try body(reader)
+            }
+        }
+        guard reading.needsBackups else { return try await read(HistoryInput(), withCluster: true) }
+        do {
+            let (backups, isCurrent) = try await self.backups(reading.members)
+            return try await read(backups, withCluster: !isCurrent || self.request.verb == .usage)
+        } catch let error as RecoveryError where error.isOfUnreadableBackups {
+            try Task.checkCancellation()
+            self.sources.noteUnusedBackups(
+                error, "Only etcd's own history is read, which has no times, and nothing from before its last compaction")
+        }
+        do {
+            return try await read(HistoryInput(), withCluster: true)
+        } catch var error as RecoveryError where [.notFound, .unreachable].contains(error.code) {
+            error.what += ". The backups may have it: repeat the command when they can be read"
+            throw error
         }
     }
 }

@@ -29,9 +29,21 @@ private struct PrefixRestore: Sendable {
     let running: any RunningCluster
     let order: UndeleteRequest
     let tell: @Sendable ([UndeleteEvent]) -> Void
+    private let sources: HistorySources
 
     /// Keys that are told at once.
     private static let page = 500
+
+    init(running: any RunningCluster, order: UndeleteRequest, tell: @escaping @Sendable ([UndeleteEvent]) -> Void) {
+        self.running = running
+        self.order = order
+        self.tell = tell
+        self.sources = HistorySources(running: running) { phase, done, total in
+            tell([.progress(phase, done: done, total: total)])
+        } note: {
+            tell([.note($0)])
+        }
+    }
 
     func run() async {
         do {
@@ -39,14 +51,6 @@ private struct PrefixRestore: Sendable {
         } catch {
             let (message, isRefusal) = HistorySources.failure(error)
             if !Task.isCancelled { self.tell([.failure(message, isRefusal: isRefusal)]) }
-        }
-    }
-
-    private var sources: HistorySources {
-        HistorySources(running: self.running) { phase, done, total in
-            self.tell([.progress(phase, done: done, total: total)])
-        } note: {
-            self.tell([.note($0)])
         }
     }
 
@@ -111,21 +115,33 @@ private struct PrefixRestore: Sendable {
         question.source = self.order.from ?? ""
         if self.order.from == nil { question.replicaDirectory = self.sources.replicaDirectory }
         let (asked, disk, progress) = (question, self.sources.backupDisk, self.sources.makeProgressReport())
-        if self.order.from == nil {
-            if !self.needsArchivedTimes,
-                let found = try await blocking({
-                    try Undeletion.fromHistory(asked, of: snapshot, disk: disk, progress: progress)
-                })
-            {
-                return found
-            }
-            if self.order.target != .latest { try await self.sources.awaitArchive(members) }
+        func fromHistory() async throws -> Undeletion? {
+            try await blocking { try Undeletion.fromHistory(asked, of: snapshot, disk: disk, progress: progress) }
         }
-        let (sources, backups) = try await self.backups(members)
-        return try await blocking {
-            try Undeletion.fromBackups(
-                asked, of: snapshot, sources: sources, backups: backups, scratch: "\(scratch.path)/then", disk: disk,
-                progress: progress)
+        func fromBackups() async throws -> Undeletion {
+            let (sources, backups) = try await self.backups(members)
+            return try await blocking {
+                try Undeletion.fromBackups(
+                    asked, of: snapshot, sources: sources, backups: backups, scratch: "\(scratch.path)/then", disk: disk,
+                    progress: progress)
+            }
+        }
+        guard self.order.from == nil else { return try await fromBackups() }
+        if !self.needsArchivedTimes, let found = try await fromHistory() { return found }
+        do {
+            if self.order.target != .latest { try await self.sources.awaitArchive(members) }
+            return try await fromBackups()
+        } catch var error as RecoveryError where error.isOfUnreadableBackups {
+            try Task.checkCancellation()
+            guard self.needsArchivedTimes, let found = try await fromHistory() else {
+                error.what += ". The cluster's own history does not have this point; --from can name a snapshot file or a copy"
+                throw error
+            }
+            self.sources.noteUnusedBackups(
+                error,
+                "The burst of deletions was found by revisions instead of times, and may have begun before etcd's last compaction"
+            )
+            return found
         }
     }
 
@@ -140,9 +156,16 @@ private struct PrefixRestore: Sendable {
     private func backups(_ members: HistorySources.Members) async throws -> (paths: [String], backups: BackupSource?) {
         var backups: BackupSource
         if let from = self.order.from {
-            let listing = try await self.running.snapshots()
             let path = try SnapshotLocation.parse(from).path
-            let known = (listing.own + listing.others).first { (try? SnapshotLocation.parse($0.uri).path) == path }
+            var listed: [SnapshotManifest] = []
+            do {
+                let listing = try await self.sources.snapshots()
+                listed = listing.own + listing.others
+            } catch let error as RecoveryError where error.isOfUnreadableBackups {
+                guard !"\(path)/".hasPrefix("\(self.sources.storePath)/") else { throw error }
+                self.sources.noteUnusedBackups(error, "Only \(from) is read")
+            }
+            let known = listed.first { (try? SnapshotLocation.parse($0.uri).path) == path }
             guard let known else { return ([path], nil) }
             backups = self.running.backupSource([known], currentTimeline: nil)
         } else {

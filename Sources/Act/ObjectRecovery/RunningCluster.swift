@@ -23,6 +23,8 @@ package protocol RunningCluster: Sendable {
     /// Tells the archiver what the leader has committed by now, so that it need not wait for the cluster's next turn.
     func confirmCommit() async
     func connect(_ endpoints: [String]) -> any EtcdConnection
+    /// Why the backup store counts as unavailable; nil if it responds within ``StoreOutage/timeout``, even with an error.
+    func storeOutage() async -> String?
     /// The snapshots in the backup store: the cluster's own, and those of other clusters.
     func snapshots() async throws -> (own: [SnapshotManifest], others: [SnapshotManifest])
     /// These snapshots, together with the cluster's WAL archives.

@@ -57,6 +57,14 @@ private struct SupervisedCluster: RunningCluster {
 
     func connect(_ endpoints: [String]) -> any EtcdConnection { self.supervisor.members.connect(endpoints) }
 
+    func storeOutage() async -> String? {
+        let result = await StoreOutage.probe { () throws(BackupError) in
+            try self.supervisor.stores.files(of: self.paths.backups).read(".probe", at: 0, count: 1)
+        }
+        guard case .failure(let error) = result, error.code == .unavailable else { return nil }
+        return error.message
+    }
+
     func snapshots() async throws -> (own: [SnapshotManifest], others: [SnapshotManifest]) {
         let listing = try await self.supervisor.stores.store(self.paths.backups).list(of: self.paths.snapshotOwner)
         return (listing.snapshots, listing.others)

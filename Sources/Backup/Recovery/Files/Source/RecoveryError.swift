@@ -30,7 +30,7 @@ package struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {
     /// Whether it is because a backup store does not answer: it may soon do so again.
     package var isStoreAway = false
     /// Whether a write on this host failed for lack of space. No backup may be skipped because of that.
-    var isOutOfSpace = false
+    package var isOutOfSpace = false
     /// Whether a WAL segment may differ from what the listing said of it. The catalog must verify it, and choose again.
     var needsVerification = false
     /// Whether it arose from following key lists, so that a replay may still succeed.
