@@ -126,6 +126,8 @@ package struct ResolvedRestore: Sendable, Hashable {
     package var highestRevision: Int64 = 0
     /// Nil where logs and members' data have everything.
     package var snapshot: Snapshot?
+    /// Nil if the data could not be made again from the backups of a timeline.
+    package var replayed: ReplayedTimeline?
     /// What the target means: one sentence.
     package var meaning = ""
     /// When the revision was current, and what shows that: a sentence each.

@@ -50,6 +50,7 @@ struct OtherStore: Sendable {
         defer { self.disk.releasePieces(at: archives) }
         var source = BackupSource(snapshots: [snapshot], archiveRoots: [archives])
         source.clusterIDs = [snapshot.labels.clusterID]
+        source.followsRestores = false
         let reader = CatalogReader(source, disk: self.disk)
         let marks = reader.contents.segments.compactMap { $0.times?.upperBound }
         return (

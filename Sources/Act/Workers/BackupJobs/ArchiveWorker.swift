@@ -60,6 +60,7 @@ package struct ArchiveWorker: Sendable {
         source.spoolLimit = spec.spoolLimit
         source.quota = self.quota?.account(for: .spool, in: paths.spool, of: cluster.metadata.namespace)
         source.newestSnapshotEntry = newest?.lastEntry
+        source.origin = RestoredTimeline(cluster, observed)?.origin(for: listing)
         source.damagedSegments = cluster.status.backup.verification?.damagedSegmentPaths ?? []
         if case .readWAL(let wal, let isUrgent) = work {
             source.isUrgent = isUrgent

@@ -218,7 +218,7 @@ package struct SiteWorker: Sendable {
         var source = BackupSource(snapshots: [], archiveRoots: [root])
         source.clusterIDs = Set(archived).subtracting(known)
         guard source.clusterIDs?.isEmpty == false else { return nil }
-        let reader = CatalogReader(source, disk: disk)
+        let reader = CatalogReader(source.forReplica, disk: disk)
         if let error = reader.unreadableRoots.first { throw error }
         guard let end else { return reader.contents.segments.last?.clusterID }
         return reader.contents.segments.last { $0.times?.upperBound ?? end > end }?.clusterID
@@ -239,7 +239,7 @@ package struct SiteWorker: Sendable {
         head.snapshots = source.snapshots
         source.clusterIDs = [newest.labels.clusterID]
         let disk = self.stores.backupDisk(for: paths)
-        let reader = CatalogReader(source, disk: disk, comparesManifests: true)
+        let reader = CatalogReader(source.forReplica, disk: disk, comparesManifests: true)
         if let error = reader.unreadableRoots.first { throw error }
         let plan = RestorePlanner(reader.catalog, current: nil, divergences: source.snapshots.divergences).plan(to: .latest)
         head.refusal = plan.refusal?.message

@@ -71,6 +71,7 @@ struct RestoreBuilder {
         built.resolved.sources = preview.sources + added
         built.resolved.usesSurvivors = built.resolved.usesSurvivors || preview.usesSurvivors
         built.resolved.usesReplica = preview.usesReplica
+        if preview.replayed == nil { built.resolved.replayed = nil }
         return built
     }
 
@@ -119,6 +120,7 @@ struct RestoreBuilder {
         resolved.writtenBy = report.writtenBy
         resolved.highestRevision = report.highestRevision
         resolved.lastEntry = report.index
+        resolved.replayed = report.replayed
         resolved.clusterID = report.clusterOfBackups ?? ""
         resolved.timing = report.time?.sentences ?? []
         resolved.sources = report.restored.sources

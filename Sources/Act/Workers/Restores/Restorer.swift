@@ -167,14 +167,17 @@ package struct Restorer: Sendable {
                 storeOutage: restoration.skippedStore?.cause)
             let name = restoration.staged ?? "rebuilt-\(restoration.token).db"
             let database = InPlaceRestore(staged.location(of: name), disk: disk)
-            let data: RestoredData
+            var data: RestoredData
             do {
-                data = try Self.complete(database, named: name, restoration, builder)
+                data = try Self.complete(database, named: name, restoration, rootPassword: rootPassword, builder)
                 let only = NewCluster.Member(name: member, peerURLs: [wish.place.peerURL])
+                let cluster = NewCluster(name: member, members: [only], token: restoration.token)
+                let (start, release) = (data.startRevision, EtcdLevel(validating: places.cluster.engine.version))
                 try database.become(
-                    NewCluster(name: member, members: [only], token: restoration.token),
-                    startingAt: data.startRevision > data.revision ? data.startRevision : nil,
-                    release: EtcdLevel(validating: places.cluster.engine.version), rootPassword: rootPassword)
+                    cluster, startingAt: start > data.revision ? start : nil, release: release, rootPassword: rootPassword)
+                data.origin = try staged.record(of: name).point.map {
+                    TimelineOrigin(cluster, from: $0, startRevision: start, release: release)
+                }
             } catch let error as RecoveryError where error.code != .disk {
                 // The next attempt builds it again.
                 try staged.removeAll()
@@ -206,7 +209,8 @@ package struct Restorer: Sendable {
     /// fails, the staged database is restored alone: it has everything that the plan promised. That does not hold for a cluster
     /// that served until then, so its restore fails instead.
     private static func complete(
-        _ database: InPlaceRestore, named name: String, _ restoration: Restoration, _ builder: RestoreBuilder
+        _ database: InPlaceRestore, named name: String, _ restoration: Restoration, rootPassword: String?,
+        _ builder: RestoreBuilder
     ) throws -> RestoredData {
         let (staged, record) = (builder.staged, try builder.staged.record(of: name))
         if let result = record.result, try database.exists() { return result }
@@ -268,7 +272,9 @@ package struct Restorer: Sendable {
         // The plan names the members' data by the paths that it had before it was moved aside.
         result.sources =
             survivors.map { "\($0): the current location of a surviving member's data" } + restoration.sources + notes
-        try staged.write(StagedData.Record(result: result), of: name)
+        // Without it, the new cluster's writes can be restored only from its first snapshot on.
+        let point = restoration.replayed.flatMap { try? database.point(of: $0, rootPassword: rootPassword) }
+        try staged.write(StagedData.Record(result: result, point: point), of: name)
         return result
     }
 
@@ -308,6 +314,7 @@ package struct Restorer: Sendable {
             }
             (restoration.revision, restoration.sources) = (resolved.revision, resolved.sources + resolved.omitted)
             restoration.highestRevision = max(restoration.highestRevision, resolved.highestRevision)
+            restoration.replayed = resolved.replayed
             return built
         } catch let error as RecoveryError where error.code != .disk {
             throw ActionError(action: "Restore", reason: .unrestorable, message: error.description)
@@ -328,7 +335,7 @@ extension TargetQuery {
 extension Restoration {
     /// The question that leads to the same data, now that the members' data is moved aside.
     fileprivate func question(_ uri: String?, _ disk: any Disk) throws -> TargetQuery {
-        let timeline = self.snapshot?.clusterID ?? self.replacedClusterID ?? ""
+        let timeline = self.replayed?.id ?? self.snapshot?.clusterID ?? self.replacedClusterID ?? ""
         var question = TargetQuery(
             asker: "", target: self.settledTarget, snapshots: [], clusterID: self.lostCluster ?? timeline, from: self.from)
         question.options = self.recovery

@@ -23,6 +23,8 @@ package struct StagedData {
         var survivors: SurvivorLogs?
         /// Stored before the database gets its new identity, so that another attempt does not bump the revision again.
         var result: RestoredData?
+        /// Stored with `result`; nil if the database cannot be made again from backups.
+        var point: RestoredPoint?
     }
 
     private static let previewPrefix = "preview-"

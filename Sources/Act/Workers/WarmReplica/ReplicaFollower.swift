@@ -300,7 +300,7 @@ final class ReplicaFollower: @unchecked Sendable {
         let next = ReplicaFiles(self.directory, disk: disk).replacement
         try next.requireSpace(
             for: plan.path.snapshot?.sizeBytes ?? 0, in: parentDirectory(of: self.directory), replacing: self.files)
-        try ReplicaDatabase.build(next, from: source.backups, disk: reading, self.cancellation, clock: self.clock)
+        try ReplicaDatabase.build(next, from: source.backups.forReplica, disk: reading, self.cancellation, clock: self.clock)
         // The store may have lost files since the plan.
         if let old, let new = try next.position(), self.files.exists, new.timeline == old.timeline,
             new.lastEntry < old.lastEntry,

@@ -45,7 +45,7 @@ package struct BackupCatalog: Sendable, Hashable {
         for timeline in all where !timeline.isChained {
             timelines.insert(timeline, at: timelines.firstIndex { timeline.precedes($0) } ?? timelines.endIndex)
         }
-        return timelines
+        return timelines.withRebuiltBases()
     }
 
     /// The catalog as a restore sees it: what came from a member whose data differed counts as damaged.
@@ -57,6 +57,7 @@ package struct BackupCatalog: Sendable, Hashable {
         catalog.damageReasons = damaged
         catalog.usableSnapshots.removeAll { reasons[$0.name] != nil }
         catalog.timelines = self.timelines.map { Timeline($0.clusterID, $0.allSnapshots, $0.segments, damaged: damaged) }
+            .withRebuiltBases()
         return catalog
     }
 
@@ -88,6 +89,10 @@ package struct BackupCatalog: Sendable, Hashable {
         let anchors = Set((self.timelines + self.restoredTimelines).flatMap(\.ranges).compactMap { $0.snapshots.first?.uri })
         for place in verdicts.indices[oldest...] where !verdicts[place].isKept {
             if anchors.contains(verdicts[place].snapshot.uri) { verdicts[place].reasons = [.recoveryWindow] }
+        }
+        if let uri = self.borrowedSnapshotURI, let place = verdicts.firstIndex(where: { $0.snapshot.uri == uri && !$0.isKept })
+        {
+            verdicts[place].reasons = [.recoveryWindow]
         }
         return verdicts
     }

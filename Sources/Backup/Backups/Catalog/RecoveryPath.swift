@@ -7,6 +7,8 @@ package struct RecoveryPath: Sendable, Hashable {
     package var clusterID: String
     /// Nil if the WAL archive is replayed from the cluster's first entry.
     package var snapshot: SnapshotManifest?
+    /// Takes the place of the snapshot in a timeline that a restore has begun.
+    package var rebuiltBase: RebuiltBase?
     /// See ``Timeline/time(of:)``.
     package var snapshotTime: Timestamp?
     /// In order.
@@ -28,10 +30,10 @@ package struct RecoveryPath: Sendable, Hashable {
     }
 
     /// The last entry of its files.
-    package var lastEntry: UInt64 { max(self.snapshot?.lastEntry ?? 0, self.segments.last?.last ?? 0) }
+    package var lastEntry: UInt64 { max(self.baseEntry, self.segments.last?.last ?? 0) }
 
     /// Whether it has entries after its snapshot.
-    package var replays: Bool { self.lastEntry > self.snapshot?.lastEntry ?? 0 }
+    package var replays: Bool { self.lastEntry > self.baseEntry }
 
     fileprivate var gapBeforeNextTimeline: Timeline.Gap? {
         guard self.unit.continuesInNextTimeline else { return nil }
@@ -96,8 +98,9 @@ extension BackupCatalog {
 
     /// The end of the newest timeline that can be restored. Damage in a newer one is the path's gap.
     private static func latest(_ newestFirst: [Timeline]) -> RecoveryPath? {
-        guard let place = newestFirst.firstIndex(where: { !$0.snapshots.isEmpty || $0.ranges.first?.isFromStart == true })
-        else { return nil }
+        guard let place = newestFirst.firstIndex(where: { !$0.snapshots.isEmpty || $0.beginsWithoutSnapshot }) else {
+            return nil
+        }
         var path = newestFirst[place].path(from: newestFirst[place].snapshots.last)
         if newestFirst[..<place].contains(where: { !$0.ranges.isEmpty }) { path.gap = path.gap ?? path.gapBeforeNextTimeline }
         for newer in newestFirst[..<place].reversed() {
@@ -112,7 +115,9 @@ extension Timeline {
     /// A path from each usable snapshot to the next one or to the end of its range, newest first; then one from the first
     /// entry. Of snapshots that end at the same entry, only the newest has a path.
     package var pathsFromEachBase: [RecoveryPath] {
-        let fromStart = self.ranges.first?.isFromStart == true ? [self.path(from: nil)] : []
+        // The first snapshot after a restore has the history since then, and costs less to read than a rebuilt base.
+        let isNeeded = self.beginsWithoutSnapshot && (self.rebuiltBase == nil || self.snapshots.isEmpty)
+        let fromStart = isNeeded ? [self.path(from: nil)] : []
         var entries: Set<UInt64> = []
         let bases = self.snapshots.reversed().filter { entries.insert($0.lastEntry).inserted }
         return bases.map { self.path(from: $0) } + fromStart
@@ -123,7 +128,8 @@ extension Timeline {
         var path = RecoveryPath(clusterID: self.clusterID)
         path.snapshot = snapshot
         path.snapshotTime = snapshot.map(self.time)
-        let index = snapshot?.lastEntry ?? 0
+        if snapshot == nil { path.rebuiltBase = self.rebuiltBase }
+        let index = path.baseEntry
         let range = self.range(continuing: index)
         let next = range?.snapshots.first { $0.lastEntry > index }?.lastEntry
         // The segment with the snapshot's last entry is included: it has the time mark of that entry.
@@ -146,7 +152,7 @@ extension Timeline {
         var paths: [RecoveryPath] = []
         if let base = self.snapshots.last(where: { $0.contents.reached <= revision }) {
             paths.append(self.path(from: base))
-        } else if self.ranges.first?.isFromStart == true {
+        } else if self.beginsWithoutSnapshot, self.rebuiltBase?.origin.startRevision ?? .min <= revision {
             paths.append(self.path(from: nil))
         }
         let later = self.snapshots.first { $0.contents.reached > revision && $0.contents.compactRevision <= revision }
@@ -160,12 +166,12 @@ extension Timeline {
 
     fileprivate func path(toTime time: Timestamp) -> RecoveryPath? {
         let base = self.snapshots.last { self.time(of: $0) <= time }
-        let range = self.range(continuing: base?.lastEntry ?? 0)
+        var path = self.path(from: base)
+        let range = self.range(continuing: path.baseEntry)
         let windows = range?.windows ?? []
-        guard base != nil || range?.isFromStart == true && windows.contains(where: { $0.lowerBound <= time }) else {
+        guard base != nil || range?.needsNoSnapshot == true && windows.contains(where: { $0.lowerBound <= time }) else {
             return nil
         }
-        var path = self.path(from: base)
         if windows.contains(where: { $0.contains(time) }) || path.snapshotTime == time {
             path.gap = nil
         } else if let lost = path.segments.last(where: { $0.lacksTimes && $0.times.map { $0.lowerBound <= time } ?? true }) {
@@ -173,7 +179,7 @@ extension Timeline {
                 cause: .lostTimes, after: lost.after,
                 message: "the timestamps of \(lost.path) are damaged or missing, so its entries can be restored only by "
                     + "revision")
-        } else if let gap = self.gap(at: time, from: base?.lastEntry ?? 0) {
+        } else if let gap = self.gap(at: time, from: path.baseEntry) {
             path.gap = gap
         } else if path.gap?.cause.isOfSnapshot == true {
             let skipped = self.unusableSnapshots.last { $0.lastEntry > path.lastEntry && self.time(of: $0) <= time }

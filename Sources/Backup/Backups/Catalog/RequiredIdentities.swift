@@ -10,6 +10,7 @@ package struct RequiredIdentities: Sendable, Hashable {
     }
 
     package init(along paths: some Sequence<RecoveryPath>) {
+        let paths = paths.flatMap(\.lineage)
         self.init(snapshots: paths.compactMap(\.snapshot), segments: paths.flatMap(\.segments))
     }
 

@@ -123,7 +123,9 @@ package struct RestorePlanner {
         alone.segments = ranges.last?.segments ?? []
         let rest = [alone, RecoveryPath(clusterID: current ?? "")]
         // An earlier timeline is an answer only to a target that lies in it.
-        return own.isEmpty && !paths.isEmpty && target != .latest ? paths + rest : bridged + own + rest
+        if own.isEmpty, !paths.isEmpty, target != .latest { return paths + rest }
+        // A survivor's database saves rebuilding the base.
+        return (own.first?.rebuiltBase == nil ? [] : [alone]) + bridged + own + rest
     }
 
     /// Refuses a target that only distrusted revisions reach.
@@ -221,7 +223,7 @@ package struct RestorePlanner {
         var periods: [Period] = []
         for (start, last) in zip(starts, starts.dropFirst().map { $0 - .nanoseconds(1) } + [end]) {
             guard case .files(let path) = self.plan(to: .time(start)), path.gap == nil,
-                path.clusterID == timeline.clusterID, (range.after...range.last).contains(path.snapshot?.lastEntry ?? 0)
+                path.clusterID == timeline.clusterID, (range.after...range.last).contains(path.baseEntry)
             else { continue }
             var first = start
             if periods.last?.times.upperBound == start - .nanoseconds(1) { first = periods.removeLast().times.lowerBound }

@@ -54,6 +54,8 @@ package struct SegmentSummary: Sendable, Hashable {
     package var hasPlaintextPieces = false
     /// The ``BackupFile/coldStorageClass`` of the segment or of its time marks.
     package var coldStorageClass: String?
+    /// The record of the restore that its entries follow. Only the first segment of a timeline can have one.
+    package var origin: StoredOrigin?
 
     package init(directory: String, name: String, clusterID: String, after: UInt64, last: UInt64) {
         self.directory = directory

@@ -15,6 +15,11 @@ package struct Timeline: Sendable, Hashable {
         var times = TrustedTimes()
         /// The segments to read, in order, each from the copy that reaches furthest.
         package var segments: [SegmentSummary] = []
+        /// Whether it continues the timeline's ``RebuiltBase``.
+        package var continuesRebuiltBase = false
+
+        /// Whether it can be replayed from its first entry, without a snapshot of this timeline.
+        package var needsNoSnapshot: Bool { self.isFromStart || self.continuesRebuiltBase }
 
         /// Whether it begins with the cluster's first entry, so that it needs no snapshot. An entry makes at most one
         /// revision, so a snapshot with more revisions than entries has data from before the WAL.
@@ -64,6 +69,14 @@ package struct Timeline: Sendable, Hashable {
     /// All copies of all segments.
     package let segments: [SegmentSummary]
     private let seenAt: [UInt64: Timestamp]
+    /// The record of the restore that began it, and the path of that; nil if there is none.
+    var origin: (record: TimelineOrigin, file: String)? {
+        self.segments.prefix { $0.after <= TimelineOrigin.entry }.lazy
+            .compactMap { segment in segment.origin?.origin.map { ($0, "\(segment.directory)/\(StoredOrigin.fileName)") } }
+            .first
+    }
+    /// Nil unless the catalog has what that restore was built from.
+    package private(set) var rebuiltBase: RebuiltBase?
 
     init(_ clusterID: String, _ snapshots: [SnapshotManifest], _ segments: [SegmentSummary], damaged: [String: String]) {
         let ordered = snapshots.enumerated()
@@ -85,6 +98,11 @@ package struct Timeline: Sendable, Hashable {
         self.ranges = self.makeRanges()
     }
 
+    mutating func begin(with base: RebuiltBase) {
+        self.rebuiltBase = base
+        self.ranges = self.makeRanges()
+    }
+
     /// The usable snapshots, and then the others.
     var allSnapshots: [SnapshotManifest] { self.snapshots + self.unusableSnapshots }
 
@@ -98,7 +116,8 @@ package struct Timeline: Sendable, Hashable {
     package var highestRevision: Int64 {
         let newest = self.allSnapshots.max { $0.lastEntry < $1.lastEntry }
         let entries = Int64(clamping: self.lastKnownEntry - (newest?.lastEntry ?? 0))
-        let (sum, overflow) = (newest?.contents.reached ?? 1).addingReportingOverflow(entries)
+        let (sum, overflow) = (newest?.contents.reached ?? self.origin?.record.startRevision ?? 1).addingReportingOverflow(
+            entries)
         return overflow ? .max : sum
     }
 
@@ -110,7 +129,7 @@ package struct Timeline: Sendable, Hashable {
 
     /// The gaps of the WAL archive after the first point that can be restored, oldest first.
     package var gaps: [Gap] {
-        let bases = self.snapshots.map(\.lastEntry) + self.ranges.filter(\.isFromStart).map(\.after)
+        let bases = self.snapshots.map(\.lastEntry) + self.ranges.filter(\.needsNoSnapshot).map(\.after)
         guard let first = bases.min() else { return [] }
         let ends = (bases + self.ranges.map(\.last).filter { $0 >= first }).map { self.range(continuing: $0)?.last ?? $0 }
         var seen: Set<String> = []
@@ -219,9 +238,10 @@ package struct Timeline: Sendable, Hashable {
         return ranges.map { range in
             var range = range
             range.snapshots = self.snapshots.filter { (range.after...range.last).contains($0.lastEntry) }
+            range.continuesRebuiltBase = self.rebuiltBase != nil && range.after == TimelineOrigin.entry
             range.times = TrustedTimes(self.runs(of: range, copies: copies, overlap))
             let bases = range.snapshots.map { range.times.time(of: $0.lastEntry, recorded: self.recordedTime(of: $0)) }
-            if let start = range.isFromStart ? range.times.periods.first?.first.time : bases.min() {
+            if let start = range.needsNoSnapshot ? range.times.periods.first?.first.time : bases.min() {
                 range.windows = range.times.periods.filter { $0.last.time >= start }
                     .map { max($0.first.time, start)...$0.last.time }
             }

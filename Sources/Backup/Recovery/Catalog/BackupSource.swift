@@ -22,6 +22,8 @@ package struct BackupSource: Sendable, Hashable {
     package var skipsDamagedSnapshots = false
     /// Whether the store's snapshots are left out. A spool may then continue the warm replica, and needs none.
     package var isStoreLeftOut = false
+    /// Whether a restored timeline counts before its first snapshot, if it has a ``RebuiltBase``.
+    package var followsRestores = true
     /// See ``ArchiveInventory/skipsUnreadableFiles``.
     var skipsUnreadableFiles = false
     /// See ``StoreContents/pinned``.
@@ -175,6 +177,7 @@ package struct BackupSource: Sendable, Hashable {
             }
         }
         inventory.skipsUnreadableFiles = self.skipsUnreadableFiles
+        inventory.followsRestores = self.followsRestores
         return inventory
     }
 

@@ -84,10 +84,11 @@ package struct CatalogReader {
     func withState<Value>(
         at target: RestoreTarget, along path: RecoveryPath, scratch: String, _ body: (BuiltState) throws(RecoveryError) -> Value
     ) throws(RecoveryError) -> Value {
+        defer { if path.rebuiltBase != nil { RebuiltDatabase.remove(beside: scratch, disk: self.inventory.disk) } }
         let part = try HistoryPart(
             HistoryInput(), backups: ChosenBackups(path: path), scratch: scratch, disk: self.inventory.disk,
             progress: self.progress)
-        try part.evidence.checkCluster(part.input, hasCatalogedSnapshot: path.snapshot != nil)
+        try part.evidence.checkCluster(part.input, hasCatalogedSnapshot: path.hasDatabase)
         defer { try? part.writer.abandon() }
         return try body(try StateBuilder.build(target, from: part))
     }
@@ -202,7 +203,7 @@ package struct CatalogReader {
 
     /// Why a file of a path could not be decrypted; nil if all that were read could be.
     func missingIdentity(along path: RecoveryPath) -> RecoveryError? {
-        let files = [try? path.snapshot?.path].compactMap(\.self) + path.segments.map(\.path)
+        let files = [try? path.firstSnapshot?.path].compactMap(\.self) + path.lineage.flatMap(\.segments).map(\.path)
         return files.lazy.compactMap { self.unopened[$0] }.first
     }
 

@@ -154,8 +154,9 @@ final class CatalogSearch {
                 if let value = try work(path, base) { return value }
             } catch {
                 if error.needsReplay { throw error }
-                if error.needsVerification, try self.reader.verify(path.segments) { continue }
-                if let snapshot = path.snapshot, error.file == (try snapshot.path), [.damaged, .disk].contains(error.code) {
+                if error.needsVerification, try self.reader.verify(path.lineage.flatMap(\.segments)) { continue }
+                if let snapshot = path.firstSnapshot, error.file == (try snapshot.path), [.damaged, .disk].contains(error.code)
+                {
                     try self.reader.reject(snapshot, error)
                     continue
                 }
@@ -442,7 +443,8 @@ final class CatalogSearch {
 extension RecoveryPath {
     /// Differs if a path starts or ends elsewhere, but not if more is known of the same files.
     fileprivate var extent: String {
-        "\(self.snapshot?.uri ?? self.clusterID) \(self.segments.count) \(self.segments.last?.path ?? "") \(self.lastEntry)"
+        "\(self.firstSnapshot?.uri ?? "") \(self.clusterID) \(self.baseEntry) \(self.segments.count) "
+            + "\(self.segments.last?.path ?? "") \(self.lastEntry)"
     }
 
     fileprivate func starts(by time: Timestamp) -> Bool { self.snapshotTime.map { $0 <= time } ?? true }
@@ -464,6 +466,8 @@ struct ChosenBackups {
     var missingIdentity: RecoveryError?
     var snapshotState = SnapshotState.unverified
     var base = RestoreBase.snapshot
+    /// The entry that the latest point ends with, if the path's segments go on after it.
+    var endEntry: UInt64?
 }
 
 extension RecoveryError {

@@ -9,6 +9,8 @@ struct HistoryPart {
     var context: ReadContext
     let backups: ChosenBackups?
     var evidence: RestoreEvidence
+    /// The first of its databases, if the path has no snapshot of its own.
+    let rebuilt: RebuiltDatabase?
     /// The WAL that Raft would choose among them; nil if there is none.
     let log: LogChoice.Choice?
     /// Holds the database that entries are replayed onto.
@@ -21,11 +23,10 @@ struct HistoryPart {
         progress: ProgressReport?
     ) throws(RecoveryError) {
         var input = input
-        if let release = backups?.path.snapshot?.labels.etcdVersion, !input.overridesRecordedRelease {
-            input.sourceReleases.append(release)
-        }
+        if let release = backups?.path.etcdVersion, !input.overridesRecordedRelease { input.sourceReleases.append(release) }
         let writer = try DataDirectoryWriter(scratch, disk: disk)
-        let summary = try DatabaseSummary.ofSnapshot(in: backups, writer: writer, disk: disk)
+        self.rebuilt = try RebuiltDatabase(for: backups, input, context, beside: scratch, disk: disk, progress: progress)
+        let summary = try DatabaseSummary.ofSnapshot(in: backups, writer: writer, disk: disk) ?? self.rebuilt?.summary
         let evidence = try RestoreEvidence(
             backups?.files ?? input.paths, backups: backups?.path, summary: summary, from: backups?.base.firstNeededEntry ?? 0,
             acceptsTruncated: input.allowsDamagedDatabase, disk: disk, progress: progress)

@@ -105,7 +105,7 @@ package final class HistoryReader {
         let part = try HistoryPart(
             input, context: self.context, backups: backups, scratch: self.scratch, disk: self.catalog?.disk ?? self.disk,
             progress: self.progress)
-        try part.evidence.checkCluster(input, hasCatalogedSnapshot: backups?.path.snapshot != nil)
+        try part.evidence.checkCluster(input, hasCatalogedSnapshot: backups?.path.hasDatabase == true)
         if !input.options.allowsDamagedLog { try part.evidence.checkLogs() }
         try part.checkSnapshotsFollowRestore()
         if backups == nil { self.onlyPart = part }
@@ -278,6 +278,7 @@ package final class HistoryReader {
 
     /// Builds from the planned base; nil if that is a preview or replica which does not lead to the point.
     private func build(_ point: RestoreTarget, from backups: ChosenBackups) throws(RecoveryError) -> BuiltState? {
+        defer { if backups.path.rebuiltBase != nil { RebuiltDatabase.remove(beside: self.scratch, disk: self.disk) } }
         let part = try self.open(backups)
         return try backups.base.isWarm ? StateBuilder.buildWarm(point, from: part) : StateBuilder.build(point, from: part)
     }

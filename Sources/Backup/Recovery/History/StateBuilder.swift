@@ -120,7 +120,8 @@ struct StateBuilder {
             self.report.losses.append("the backups end at \(end), before the target: any writes in between are not restored")
         }
         self.report.clusterOfBackups = self.part.backups?.path.clusterID
-        self.report.snapshot = self.part.backups?.path.snapshot
+        self.report.snapshot = self.part.backups?.path.firstSnapshot
+        self.part.rebuilt?.describe(in: &self.report)
         let file = try self.part.writer.databaseFile()
         if self.report.usesBuiltDatabase {
             try self.summarize(file)
@@ -186,7 +187,9 @@ struct StateBuilder {
     private mutating func chooseGoal() throws(RecoveryError) {
         switch self.report.target {
         case .beforeDelete: preconditionFailure("the reader finds the deletion first")
-        case .latest: try self.part.checkDamage()
+        case .latest:
+            try self.part.checkDamage()
+            if let end = self.part.backups?.endEntry { self.goal = .index(end) }
         case .revision(let revision):
             guard revision >= 1 else { throw RecoveryError(.unreachable, "", "revisions start at 1") }
             self.goal = .revision(revision)
@@ -473,6 +476,7 @@ struct StateBuilder {
     private mutating func rewind(to revision: Int64) throws(RecoveryError) {
         let newest = self.report.revision
         (self.report.hashKV, self.report.revision) = (nil, revision)
+        self.report.isRewound = true
         self.report.losses.append(
             revision + 1 == newest
                 ? "revision \(newest) is after the target, and is not restored"

@@ -26,11 +26,11 @@ final class KeyListReader {
         self.progress = progress
     }
 
-    /// Nil if the path has no entries after its snapshot, or is known to have a problem.
+    /// Nil if the path has no entries after its snapshot, is known to have a problem, or needs its base to be rebuilt.
     func lists(along path: RecoveryPath) -> ListedPath? {
-        guard path.replays, path.gap == nil, path.segments.allSatisfy({ $0.damage == nil && !$0.lacksTimes }) else {
-            return nil
-        }
+        guard path.replays, path.gap == nil, path.segments.allSatisfy({ $0.damage == nil && !$0.lacksTimes }),
+            path.rebuiltBase == nil
+        else { return nil }
         if let last, last.path == path { return last }
         self.last = nil
         let recent = self.input.recentKeyLists.filter { String($0.clusterID, radix: 16) == path.clusterID }

@@ -68,8 +68,11 @@ struct ListedPath {
 }
 
 extension RecoveryPath {
-    /// The revision of its snapshot, or that of an empty store.
-    var startRevision: Int64 { self.snapshot.map { max($0.contents.reached, $0.contents.compactRevision) } ?? 1 }
+    /// The revision of its base, or that of an empty store.
+    var startRevision: Int64 {
+        self.snapshot.map { max($0.contents.reached, $0.contents.compactRevision) } ?? self.rebuiltBase?.origin.startRevision
+            ?? 1
+    }
 }
 
 extension HistoryReader.Change {

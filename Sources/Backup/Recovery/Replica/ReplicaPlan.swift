@@ -11,7 +11,7 @@ package struct ReplicaPlan {
     /// Lists the WAL archive. Blocks.
     /// - Throws: If that restore would be refused.
     package init(_ source: BackupSource, disk: any Disk) throws(RecoveryError) {
-        var reader = CatalogReader(source, disk: disk)
+        var reader = CatalogReader(source.forReplica, disk: disk)
         if let unreadable = reader.unreadableRoots.first { throw RecoveryError(unreadable) }
         func plan(_ catalog: BackupCatalog) -> RestorePlan {
             RestorePlanner(catalog, current: source.currentClusterID, divergences: source.snapshots.divergences).plan(
@@ -46,5 +46,15 @@ package struct ReplicaPlan {
     /// The segment from which to read the entries after this one; nil if the timeline has no archive yet.
     package func segment(after entry: UInt64) -> SegmentSummary? {
         self.timeline?.ranges.flatMap(\.segments).last { $0.after <= entry }
+    }
+}
+
+extension BackupSource {
+    /// The same backups as a replica follows them. It moves to a restored timeline only once that has a snapshot: the manifest
+    /// is what shows a standby that its source was restored.
+    package var forReplica: BackupSource {
+        var source = self
+        source.followsRestores = false
+        return source
     }
 }

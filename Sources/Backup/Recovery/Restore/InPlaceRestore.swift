@@ -48,6 +48,21 @@ package struct InPlaceRestore {
         return RestoredData(revision: revision, startRevision: revision + bump, sources: [])
     }
 
+    /// What identifies the database. Store it before the database is changed.
+    /// - Parameter replayed: What its build has reported. Later entries of the same timeline may have been applied since.
+    /// - Returns: Nil if root gets another password, whose hash no backup has.
+    package func point(of replayed: ReplayedTimeline, rootPassword: String?) throws(RecoveryError) -> RestoredPoint? {
+        if let rootPassword {
+            let row = try DatabaseSummary.open(self.path, disk: self.disk).file.read(on: self.disk) { file throws(BoltError) in
+                try file.root.bucket("authUsers")?.entry("root").map { Array($0.value) }
+            }
+            guard NewClusterWriter.root(row, lacking: rootPassword) == nil else { return nil }
+        }
+        var point = try RestoredPoint(of: self.path, timelineID: replayed.id, hashKV: nil, disk: self.disk)
+        if point.entry == replayed.entry { point.hashKV = replayed.hashKV }
+        return point
+    }
+
     /// - Parameters:
     ///   - revision: Must be the same in every attempt. Earlier revisions are marked as compacted. Nil for no bump.
     ///   - rootPassword: Nil to keep the one in the data.

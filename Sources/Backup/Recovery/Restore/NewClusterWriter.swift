@@ -63,13 +63,18 @@ struct NewClusterWriter {
 
     private func writeRootPassword(_ transaction: BoltWriteTransaction) throws(BoltError) {
         let (name, bucket) = (Array("root".utf8), Array("authUsers".utf8))
-        guard let rootPassword, let row = try transaction.value(name, in: bucket), var root = try? User(decoding: row),
-            !PasswordHash.matches(rootPassword, String(decoding: root.password, as: UTF8.self)),
+        guard let rootPassword, var root = Self.root(try transaction.value(name, in: bucket), lacking: rootPassword),
             let hash = try? PasswordHash.make(rootPassword, cost: PasswordHash.defaultCost)
         else { return }
         root.password = Array(hash.utf8)
         root.options?.noPassword = false
         try transaction.put(name, root.encoded(), in: bucket)
+    }
+
+    /// The user in a row, unless it has this password already.
+    static func root(_ row: [UInt8]?, lacking password: String) -> User? {
+        guard let root = row.flatMap({ try? User(decoding: $0) }) else { return nil }
+        return PasswordHash.matches(password, String(decoding: root.password, as: UTF8.self)) ? nil : root
     }
 
     private static func dropAlarms(_ transaction: BoltWriteTransaction) throws(BoltError) -> [String] {

@@ -79,6 +79,8 @@ package struct RestoreReport: Sendable, Hashable {
     package var usesBuiltDatabase = false
     /// Whether the result has no keys, and serves only for this report; see ``ReplicaUse/outline``.
     package var isOutline = false
+    /// Whether revisions were removed from a later database, whose leases, users and last entry it still has.
+    var isRewound = false
     /// The last entry applied.
     package var index: UInt64 = 0
     package var term: UInt64 = 0
@@ -110,6 +112,12 @@ package struct RestoreReport: Sendable, Hashable {
 
     /// The last entry applied that is known to have been committed.
     package var committedIndex: UInt64 { self.unconfirmed.map { $0.lowerBound - 1 } ?? self.index }
+
+    /// Nil unless the result is what a replay of a known timeline gives.
+    package var replayed: ReplayedTimeline? {
+        guard let id = self.clusterOfBackups, !id.isEmpty, !self.isRewound, self.salvage == nil else { return nil }
+        return ReplayedTimeline(id: id, entry: self.index, hashKV: self.hashKV)
+    }
 
     /// Says what the target was found to mean.
     mutating func explain(_ meaning: String) {

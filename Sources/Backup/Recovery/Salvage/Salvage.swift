@@ -176,7 +176,7 @@ struct Salvage {
                 // Of equal databases, the first is chosen.
                 part.evidence.databases.insert(summary, at: 0)
             }
-            try part.evidence.checkCluster(part.input, hasCatalogedSnapshot: part.backups?.path.snapshot != nil)
+            try part.evidence.checkCluster(part.input, hasCatalogedSnapshot: part.backups?.path.hasDatabase == true)
             var built = try StateBuilder.buildUnsalvaged(self.target, from: part)
             built.report = alias.named(built.report)
             built.report.notes.append(self.cause.description)

@@ -52,6 +52,7 @@ package struct StoreVerification: Sendable {
             }
         }
         for segment in reader.contents.segments {
+            if case .damaged(let cause)? = segment.origin { self.problems.append(cause) }
             if let damage = segment.damage {
                 self.problems.append("\(segment.path): \(damage.reason)")
             } else if segment.lacksTimes {
@@ -67,8 +68,8 @@ package struct StoreVerification: Sendable {
         self.ends[timeline.clusterID] = newest.map {
             ReplayResult(revision: $0.contents.reached, writtenBy: timeline.time(of: $0).roundedUp)
         }
-        for range in timeline.ranges where range.isFromStart || !range.snapshots.isEmpty {
-            var path = timeline.path(from: range.isFromStart ? nil : range.snapshots.first)
+        for range in timeline.ranges where range.needsNoSnapshot || !range.snapshots.isEmpty {
+            var path = timeline.path(from: range.needsNoSnapshot ? nil : range.snapshots.first)
             let first = path.snapshot?.lastEntry ?? 0
             path.segments = range.segments.filter { $0.last >= first }
             guard reader.missingIdentity(along: path) == nil else {

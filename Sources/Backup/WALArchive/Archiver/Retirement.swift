@@ -39,7 +39,8 @@ package struct Retirement {
     ///   - mayRemove: Asked before each removal.
     func run(_ kept: KeptSnapshots, live: ArchiveLocation, mayRemove: () -> Bool = { true }) throws {
         let archives = try self.root.locationsWithBranches()
-        for location in archives {
+        let spared = try self.root.timelineToSpare(for: live.clusterID, kept, among: archives)
+        for location in archives where location.clusterID != spared {
             let directory = self.root.directory(location)
             if let index = kept.oldest[location.clusterID] {
                 let next = archives.filter { $0.clusterID == location.clusterID && $0.base > location.base }.map(\.base).min()

@@ -52,6 +52,8 @@ package final class CopyWriter: @unchecked Sendable {
     /// The archive that the last pass reached the end of; nil if the next upload may follow a gap.
     private var reached: ArchiveLocation?
     private var readBackDue = Duration.zero
+    /// The last record that the copy is known to have.
+    private var storedOrigin: TimelineOrigin?
 
     /// - Parameters:
     ///   - files: The copy, fenced for its writer.
@@ -74,8 +76,10 @@ package final class CopyWriter: @unchecked Sendable {
     /// - Parameters:
     ///   - end: Nil to only read back.
     ///   - newestEntry: The last entry of the copy's newest snapshot. The WAL after it is read back first.
+    ///   - origin: The record to store beside the first archive of a restored timeline.
     package func send(
-        through end: SpoolEnd?, encoding: Encoding, newestEntry: UInt64, now: Timestamp, uptime: Duration
+        through end: SpoolEnd?, encoding: Encoding, newestEntry: UInt64, origin: TimelineOrigin? = nil, now: Timestamp,
+        uptime: Duration
     ) throws(BackupError) -> Outcome {
         try self.locked { () throws(BackupError) in
             var outcome = Outcome()
@@ -103,6 +107,11 @@ package final class CopyWriter: @unchecked Sendable {
             if !outcome.isReached { self.state = .waiting(until: uptime + Self.retryInterval) }
             if outcome.isReached, self.reached != location { self.onChange() }
             self.reached = outcome.isReached ? location : nil
+            if let origin, origin != self.storedOrigin, origin.location == self.reached {
+                try origin.store(in: self.files)
+                self.storedOrigin = origin
+                self.onChange()
+            }
             return outcome
         }
     }

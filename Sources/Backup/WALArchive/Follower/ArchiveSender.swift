@@ -36,6 +36,8 @@ actor ArchiveSender {
     private lazy var readBack = ArchiveReadBack(storePath: self.route.store.path, spool: self.route.root, disk: self.disk)
     /// When the next read-back is due, by the clock's uptime.
     private var readBackDue = Duration.zero
+    /// The last record that the store is known to have.
+    private var storedOrigin: TimelineOrigin?
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe self.thread.asUnownedSerialExecutor() }
 
@@ -96,7 +98,10 @@ actor ArchiveSender {
     // MARK: Uploading what follows
 
     /// See ``ArchiveMirror/upload(_:isLast:now:)``.
-    func upload(_ spooled: Spooled, isLast: Bool, now: Timestamp) -> Result<Delivery, ArchiveError> {
+    /// - Parameter origin: Is stored as soon as the store has an entry of its archive.
+    func upload(
+        _ spooled: Spooled, origin: TimelineOrigin? = nil, isLast: Bool, now: Timestamp
+    ) -> Result<Delivery, ArchiveError> {
         do throws(ArchiveError) {
             let mirror = try self.opened()
             defer {
@@ -104,9 +109,16 @@ actor ArchiveSender {
                 mirror.files.releaseBytes()
             }
             var delivery = Delivery(sent: try mirror.upload(spooled, isLast: isLast, now: now))
+            if let origin, origin != self.storedOrigin, let end = mirror.end, end.location == origin.location,
+                end.index > end.location.base
+            {
+                try ArchiveError.wrapping { try origin.store(in: mirror.files.files) }
+                self.storedOrigin = origin
+                delivery.news = ["\(self.route.store.path) records the restore that began cluster \(origin.timelineID)"]
+            }
             delivery.end = mirror.end
             delivery.safe = mirror.safe
-            delivery.news = mirror.takeNews()
+            delivery.news += mirror.takeNews()
             return .success(delivery)
         } catch {
             // What it has seen meanwhile may be an empty mount point, and not the store.

@@ -111,6 +111,7 @@ actor LogArchiveFollower {
 
     func redirect(to source: LogArchives.Source) -> ArchiveObservation? {
         if source.watched?.timelineID != self.source.watched?.timelineID { self.external.beginTimeline() }
+        if source.origin != self.source.origin { self.uploadDue.signal() }
         self.source = source
         return self.publish()
     }
@@ -527,7 +528,8 @@ actor LogArchiveFollower {
         guard self.upload.phase == .uploading else { return await self.prepare(isLast: isLast, clock) }
         guard let end = self.durableEnd ?? (isLast ? self.spool.spooled : nil) else { return nil }
         // A paused archiver waits for this upload, so nothing is held back.
-        let result = await self.sender.upload(end, isLast: isLast || self.isPaused, now: clock.now())
+        let result = await self.sender.upload(
+            end, origin: self.source.origin, isLast: isLast || self.isPaused, now: clock.now())
         if !self.isClosed {
             self.now = clock.now()
             let source = self.source

@@ -91,6 +91,8 @@ package final class LogArchives: Sendable {
         package var watched: WatchedCluster?
         /// The last entry of the current timeline's newest snapshot; nil if there is none, or that is not known.
         package var newestSnapshotEntry: UInt64?
+        /// The record to store beside the first archive of a restored timeline; nil if none is needed.
+        package var origin: TimelineOrigin?
         /// The paths of the segments in `store` that verification found damaged.
         package var damagedSegments: Set<String> = []
         /// Whether a restore needs the entries, so that none waits for a leader. See ``CommitReportWait``.

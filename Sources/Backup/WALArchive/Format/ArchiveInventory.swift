@@ -21,6 +21,8 @@ package struct ArchiveInventory {
     package private(set) var disk: any Disk
     /// Whether a file that cannot be read counts as lost. Otherwise it is an error. The user must have agreed to lose data.
     package var skipsUnreadableFiles = false
+    /// Whether a listing has each ``TimelineOrigin``, and includes the timelines that were restored from those asked for.
+    package var followsRestores = false
     /// Reads files as they are stored.
     private var source: any Disk
     /// The same, but never from an earlier listing.
@@ -60,7 +62,11 @@ package struct ArchiveInventory {
         -> [SegmentSummary]
     {
         var segments: [SegmentSummary] = []
-        for location in try ArchiveRoot(root, disk: self.source).locationsWithBranches() {
+        let archives = ArchiveRoot(root, disk: self.source)
+        let locations = try archives.locationsWithBranches()
+        var clusterIDs = clusterIDs
+        if self.followsRestores, let ids = clusterIDs { clusterIDs = try archives.addingDescendants(to: ids, among: locations) }
+        for location in locations {
             guard clusterIDs?.contains(String(location.clusterID, radix: 16)) ?? true else { continue }
             let inventory = self.listingOnce(root)
             let listed = try inventory.list("\(root)/\(location.name)", location)
@@ -232,7 +238,14 @@ package struct ArchiveInventory {
         let oldest = self.snapshotEntries[String(location.clusterID, radix: 16)]?.min() ?? .max
         var keepsEarlier = oldest < SegmentFile(first)?.after ?? 0
         while true {
-            let segments = try self.summarize(names, from: first, keepsEarlier: keepsEarlier, in: directory, location)
+            var segments = try self.summarize(names, from: first, keepsEarlier: keepsEarlier, in: directory, location)
+            if self.followsRestores, names.contains(StoredOrigin.fileName), segments.first?.after == location.base {
+                do throws(DiskError) {
+                    segments[0].origin = try ArchiveDirectory(directory, disk: self.source).origin(of: location)
+                } catch {
+                    guard self.skips(error) else { throw BackupError(error) }
+                }
+            }
             // The archive is not empty: retention always keeps a segment, so that one was begun after the listing.
             if segments.isEmpty, names.contains(where: { SegmentFile($0) != nil }) {
                 throw BackupError(.conflict, "\(directory): retention removed its segments while they were listed; try again")

@@ -5,6 +5,8 @@ package struct RestoredData: Sendable, Hashable {
     package var startRevision: Int64
     /// Which source had which part, what was chosen, and what is lost: a sentence each.
     package var sources: [String]
+    /// Nil unless the data is a point of a known timeline, and can be made again from that.
+    package var origin: TimelineOrigin?
 
     package init(revision: Int64, startRevision: Int64, sources: [String]) {
         self.revision = revision
@@ -17,11 +19,12 @@ package struct RestoredData: Sendable, Hashable {
 extension RestoredData: Codable {
     /// The string that is stored and sent.
     private var text: String {
-        let node = Node.mapping([
+        var fields: Mapping = [
             "revision": .int(self.revision), "startRevision": .int(self.startRevision),
             "sources": .sequence(self.sources.map { .string($0) }),
-        ])
-        return String(decoding: node.json(), as: UTF8.self)
+        ]
+        if let origin { fields["origin"] = .mapping(origin.fields) }
+        return String(decoding: Node.mapping(fields).json(), as: UTF8.self)
     }
 
     /// Nil where the text is something else.
@@ -32,6 +35,7 @@ extension RestoredData: Codable {
         self.init(
             revision: Int64(clamping: revision), startRevision: Int64(clamping: startRevision),
             sources: (node["sources"]?.sequence ?? []).compactMap(\.string))
+        self.origin = TimelineOrigin(node["origin"])
     }
 
     package init(from decoder: any Decoder) throws {

@@ -19,6 +19,8 @@ package struct BackupWriterState {
     package var rollbackNotice: String?
     package var archiveDamage: Timeline.Gap?
     package var lacksBase = false
+    /// Whether the latest point is restored from a ``RebuiltBase``.
+    package var hasRebuiltBase = false
     package var hasUnsavedUsers = false
     package var unknownZone: String?
     /// What is blocked because another site may be active too.
@@ -105,9 +107,12 @@ package struct BackupWriterState {
         }
         if self.lacksBase, self.status.backup.lastSnapshot != nil {
             let start = ClusterMode(self.spec, self.status).archivesFromWatch ? "the last gap" : "the last restore"
-            return BackupFinding(
-                .noSnapshot,
-                "Every snapshot predates \(start), so none has the writes made since.")
+            let isRebuilt = self.hasRebuiltBase && self.status.backup.recoveryWindow != nil
+            let effect =
+                isRebuilt
+                ? ". The writes made since can be restored, but only with the backups from before it."
+                : ", so none has the writes made since."
+            return BackupFinding(.noSnapshot, "Every snapshot predates \(start)\(effect)")
         }
         guard let last = self.status.backup.lastSnapshot else {
             return BackupFinding(.noSnapshot, "There is no snapshot yet.")

@@ -43,7 +43,7 @@ package struct RestorablePoints {
     /// The newest period of the current timeline. Nil after a gap in the WAL archive, until a snapshot follows it.
     package var window: RecoveryWindow? {
         guard let timeline = self.catalog[self.planner.current],
-            let range = timeline.ranges.last(where: { !$0.snapshots.isEmpty }),
+            let range = timeline.ranges.last(where: { !$0.snapshots.isEmpty || $0.continuesRebuiltBase }),
             timeline.gap(after: range.last)?.cause != .notArchived,
             let period = self.periods(of: range, timeline).last
         else { return nil }

@@ -253,6 +253,7 @@ extension ResolvedRestore {
         self.meaning = details["resolved"] ?? ""
         self.timing = details.lines("timing")
         self.staged = details["staged"]
+        self.replayed = details["replayed"].flatMap { ReplayedTimeline(text: $0) }
         self.sizeBytes = Int64(details["sizeBytes"] ?? "") ?? 0
         self.highestRevision = Int64(details["highestRevision"] ?? "") ?? 0
         self.writtenBy = details["writtenBy"].flatMap { Timestamp(rfc3339: $0) }
@@ -271,6 +272,7 @@ extension ResolvedRestore {
         details["staged"] = self.staged
         details["storeOutage"] = self.skippedStore?.cause
         details["lastEntry"] = self.skippedStore.map { String($0.lastEntry) }
+        details["replayed"] = self.replayed?.text
         if self.sizeBytes > 0 { details["sizeBytes"] = String(self.sizeBytes) }
         if self.highestRevision > 0 { details["highestRevision"] = String(self.highestRevision) }
         details["writtenBy"] = self.writtenBy?.rfc3339

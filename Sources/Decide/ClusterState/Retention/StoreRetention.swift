@@ -84,7 +84,8 @@ package struct StoreRetention: Sendable {
         let named =
             predecessors.filter { self.request.includes(predecessor: $0) }
             + own.dropLast().filter { self.request.includes(snapshot: $0.name, takenAt: $0.labels.takenAt) && $0 != newest }
-        return named.filter { !self.pins.contains($0.name) && !self.inUse.contains($0.name) }
+        let borrowed = catalog.borrowedSnapshotURI
+        return named.filter { !self.pins.contains($0.name) && !self.inUse.contains($0.name) && $0.uri != borrowed }
     }
 
     /// The snapshots whose WAL is kept, oldest first; nil while no WAL may be removed. The oldest ones are left out if only

@@ -9,5 +9,7 @@ struct RestoresGoldenTests {
     func names() throws {
         let restoredData = #""{\"revision\":1,\"startRevision\":2,\"sources\":[\"a\"]}""#
         try golden(StagedData.Record.self, #"{"survivors": {"hasMajority": true}, "result": \#(restoredData)}"#)
+        let point = #"{"timelineID": "a", "entry": 1, "term": 2, "revision": 3, "digest": "b", "hashKV": 4}"#
+        try golden(StagedData.Record.self, #"{"point": \#(point)}"#)
     }
 }

@@ -9,6 +9,8 @@ struct DomainGoldenTests {
     func names() throws {
         try golden([EngineType].self, #"["Native", "Etcd"]"#)
         try golden(MemberPorts.self, #"{"client": 1, "peer": 1}"#)
+        try golden(
+            RestoredPoint.self, #"{"timelineID": "a", "entry": 1, "term": 2, "revision": 3, "digest": "b", "hashKV": 4}"#)
         try golden(RestoredData.self, #""{\"revision\":1,\"startRevision\":2,\"sources\":[\"a\"]}""#)
     }
 }

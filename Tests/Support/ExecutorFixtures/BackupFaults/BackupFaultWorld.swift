@@ -151,6 +151,11 @@ final class BackupFaultWorld {
         self.ledger.recordClockStep(to: self.clock.now(), at: self.clock.uptime())
     }
 
+    /// Notes that the cluster now has the keys of an earlier revision.
+    func recordRestore(of revision: Int64) {
+        self.ledger.record(self.ledger.keys(at: revision) ?? [:], revision: self.source.revision, at: self.clock.uptime())
+    }
+
     private func advance(by duration: Duration) {
         self.clock.advance(by: duration)
         self.bucket.advance(by: duration)

@@ -19,7 +19,7 @@ import Testing
 final class SourceCluster: EtcdConnector, @unchecked Sendable {
     /// The object of a managed cluster that has just become ready.
     let object: EtcdCluster
-    let process: MemberProcess
+    private(set) var process: MemberProcess
     let disk = SimulatedDisk(seed: 1)
 
     /// The requests that would have changed the cluster.
@@ -28,12 +28,14 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
     /// How often it was asked for `HashKV`.
     let scans = Atomic(0)
 
+    let refusesSnapshots = Atomic(false)
+
     private let isLarge: Bool
     private let lock = Mutex(())
-    private let membership: ObservedMembership
-    private let initialStatus: StatusResponse
-    private let backend: BoltBackend
-    private let log: WriteAheadLog
+    private var membership: ObservedMembership
+    private var initialStatus: StatusResponse
+    private var backend: BoltBackend
+    private var log: WriteAheadLog
     private var store: Store
     private var index: UInt64 = 0
     /// One for each revision.
@@ -69,6 +71,30 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
     }
 
     var revision: Int64 { self.store.revision }
+
+    /// Continues as the first member of a restored cluster.
+    /// - Parameter directory: Its data directory on ``disk``, which replaces the old one.
+    func restart(on directory: String, _ data: RestoredData, clusterID: UInt64, memberID: UInt64) throws {
+        let own = self.process.place.dataDirectory
+        try self.log.close()
+        try self.backend.close()
+        try self.disk.removeTree("\(own)/member")
+        try self.disk.rename("\(directory)/member", to: "\(own)/member")
+        self.backend = try BoltBackend(BoltDatabase.open("\(own)/member/snap/db", disk: self.disk))
+        self.log = try WriteAheadLog.open(
+            "\(own)/member/wal", after: WALSnapshot(index: 1, term: 1), disk: self.disk,
+            configuration: WALConfiguration(preallocates: false)
+        ).0
+        self.store = try Store(backend: self.backend, options: Store.Options(clusterID: clusterID, memberID: memberID))
+        self.process.origin = data
+        self.initialStatus.header.clusterID = clusterID
+        self.initialStatus.header.memberID = memberID
+        self.initialStatus.leader = memberID
+        self.membership.members[0].id = memberID
+        self.index = 1
+        self.events = []
+        try self.commit(.normal, [])
+    }
 
     /// Puts a key, or deletes one that exists if `value` is nil.
     func write(_ key: [UInt8], _ value: [UInt8]?) throws { try self.locked { try self.apply(key, value) } }
@@ -147,7 +173,7 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
             do { return try self.locked { try self.store.hashKV(request) } } catch { throw EtcdError(.outOfRange, "\(error)") }
         }
         answers.tell = { request in self.locked { self.watchResponses(from: request.startRevision) } }
-        answers.makeImage = { try self.locked { try self.image() } }
+        if !self.refusesSnapshots.load(ordering: .relaxed) { answers.makeImage = { try self.locked { try self.image() } } }
         return FakeConnection(answers: answers)
     }
 

@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterState
+internal import Platform
 internal import Resources
 internal import WALArchive
 
@@ -36,6 +37,7 @@ struct CopyJob: Sendable {
     let mayRemove: Bool
     let owner: SnapshotOwner
     let peers: [CopySeparation.Peer]
+    let restored: RestoredTimeline?
 
     init(_ cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster, copy place: Int) {
         let (status, listing, location) = (cluster.status, observed.snapshots, paths.copies[place])
@@ -43,6 +45,7 @@ struct CopyJob: Sendable {
         self.paths = paths
         self.location = location
         self.peers = CopySeparation.Peer.all(before: place, cluster, paths, observed)
+        self.restored = RestoredTimeline(cluster, observed)
         self.snapshots = Self.copyable(in: listing, cluster)
         self.earlierOwners = Self.owners(of: listing?.snapshots ?? [], in: listing)
         self.ancestors = Self.owners(of: self.snapshots, in: listing)
@@ -183,7 +186,9 @@ struct CopyJob: Sendable {
     func kept(in listing: SnapshotListing, missing: [SnapshotManifest]) -> KeptSnapshots? {
         guard self.mayRemove, let retention = self.retention(listing) else { return nil }
         var all = listing
-        all.snapshots += missing
+        // Until the copy has the first snapshot after a restore, the WAL before that is all that it has of the new timeline.
+        let unsaved = self.restored?.origin(for: listing)?.timelineID
+        all.snapshots += missing.filter { $0.labels.clusterID != unsaved }
         // A snapshot that is damaged in the first store may be intact here, so its WAL stays for as long as usual.
         var cluster = self.cluster
         cluster.status.backup.verification = self.verification

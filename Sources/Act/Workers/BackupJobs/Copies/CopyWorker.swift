@@ -249,10 +249,11 @@ final class CopyWorker: Sendable {
     private func send(_ job: CopyJob) async throws -> (LaneResult, NextRun) {
         let uptime = self.clock.uptime()
         let newestEntry = self.state.withLock { $0.observation.snapshots?.snapshots.last?.lastEntry ?? 0 }
+        let origin = job.restored?.origin(for: self.state.withLock { $0.observation.snapshots })
         let outcome = try await blocking {
             try self.writer(job).send(
-                through: job.spool?.end, encoding: job.paths.encoding, newestEntry: newestEntry, now: self.clock.now(),
-                uptime: uptime)
+                through: job.spool?.end, encoding: job.paths.encoding, newestEntry: newestEntry, origin: origin,
+                now: self.clock.now(), uptime: uptime)
         }
         let isBehind = job.spool != nil && !outcome.isReached
         self.state.withLock { state in

@@ -35,6 +35,8 @@ extension DecisionBuilder {
         writer.rollbackNotice = self.rollbackNotice
         writer.archiveDamage = self.archiveDamage
         writer.lacksBase = self.lacksBase && !self.continuesStoredArchive
+        writer.hasRebuiltBase =
+            self.catalog[self.status.currentTimeline].map { $0.snapshots.isEmpty && $0.rebuiltBase != nil } ?? false
         writer.hasUnsavedUsers = self.hasUnsavedUsers
         writer.unknownZone = self.unknownBackupZone
         writer.splitBrain = self.blocked.filter { $0.action == Self.splitBrainAction }

@@ -24,7 +24,7 @@ extension RuleContext {
             }
             let related = (listing.snapshots + listing.others).filter {
                 $0.labels.cluster == self.name
-                    && ($0.labels.clusterID == first.clusterID || $0.labels.ancestorClusterIDs.contains(first.clusterID))
+                    && ([$0.labels.clusterID] + $0.labels.ancestorClusterIDs).contains(first.snapshotClusterID)
             }
             copy.snapshots?.snapshots = related.oldestFirst
             guard let end = BackupEnd(copy.catalog(self.status)), end.isAhead(of: first) else { continue }
