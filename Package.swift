@@ -284,6 +284,15 @@ struct Module {
 
 func names(_ lists: String...) -> [String] { lists.flatMap { $0.split(separator: " ").map(String.init) } }
 
+/// Turn off two optimisations with which Swift 6.3 generates wrong code.
+let optimiserWorkarounds = names(
+    // In an async function, it removes a store because another basic block overwrites it, even if that block never runs:
+    // `do { return (key, try await value()) } catch { return (key, nil) }` loses its key.
+    "-Xllvm -dse-memoryssa-otherbb-cost=1000",
+    // A throwing function that ends in a tail call of memset or memcpy does not clear the error register, so that
+    // `catch { return nil }` can throw garbage (swiftlang/swift issue 90477). Async functions keep the tail calls that they need.
+    "-Xcc -Xclang -Xcc -default-function-attr -Xcc -Xclang -Xcc disable-tail-calls=true")
+
 let settings: [SwiftSetting] =
     [
         .swiftLanguageMode(.v6),
@@ -293,10 +302,7 @@ let settings: [SwiftSetting] =
         .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
         .enableUpcomingFeature("InferIsolatedConformances"),
         .strictMemorySafety(),
-        // Keeps LLVM from removing a store because another basic block overwrites it. In an async function, Swift 6.3 does so
-        // even if that block never runs: `do { return (key, try await value()) } catch { return (key, nil) }` loses its key.
-        .unsafeFlags(
-            ["-Xllvm", "-dse-memoryssa-otherbb-cost=1000"], compilesWholeModules ? nil : .when(configuration: .release)),
+        .unsafeFlags(optimiserWorkarounds, compilesWholeModules ? nil : .when(configuration: .release)),
     ] + (Context.environment["CI"] == nil ? [] : [.treatAllWarnings(as: .error)])
 
 let wholeModuleFlags = names("-whole-module-optimization -num-threads 2 -no-emit-module-separately-wmo -disable-batch-mode")
