@@ -115,8 +115,12 @@ package struct KubeadmHost: Sendable {
 
     /// Starts what an interrupted restore has left stopped. Otherwise it changes nothing.
     package func start() throws(CommandError) {
-        if try !self.system.exists(Self.manifest) { try self.system.move(Self.parkedManifest, to: Self.manifest) }
-        try self.system.run(["systemctl", "start", "kubelet"])
+        guard try self.isInterrupted() else {
+            try self.system.run(["systemctl", "start", "kubelet"])
+            return
+        }
+        try self.system.move(Self.parkedManifest, to: Self.manifest)
+        try KubeletStart(system: self.system).run { self.isEtcdRunning }
     }
 
     /// Whether a restore has stopped etcd, and has not put its manifest back.

@@ -9,6 +9,11 @@ extension StaticPod {
         return try StaticPod(bytes, path: path)
     }
 
+    /// Where a kube-apiserver is reached on its own host, without a path.
+    var advertisedURL: String? {
+        self.flag("advertise-address").map { "https://\(HostAndPort.bracketed($0)):\(self.flag("secure-port") ?? "6443")" }
+    }
+
     /// Whether a process is this pod's. The manifest may have been edited since it started, so only the program and the flag
     /// that says which data it serves are compared.
     func runs(_ process: HostProcess) -> Bool {

@@ -46,6 +46,23 @@ struct KubeadmHostTests {
         #expect(throws: CommandError.self) { try KubeadmHost.read(on: self.system) }
     }
 
+    @Test(
+        "The kubelet starts with its own host's API server, and keeps its configuration",
+        arguments: [
+            (["--advertise-address=10.0.0.1"], "https://10.0.0.1:6443"),
+            (["--advertise-address=fd00::1", "--secure-port=8443", "--bind-address=::"], "https://[fd00::1]:8443"),
+            (["--advertise-address=10.0.0.1", "--bind-address=127.0.0.1"], "https://lb:6443"), ([], "https://lb:6443"),
+        ])
+    func kubeletEndpoint(flags: [String], expected: String) throws {
+        func kubeconfig(_ server: String) -> String { "clusters:\r\n- cluster:\r\n    server: \(server)\r\n  name: a\r\n" }
+        try self.system.put(kubeconfig("https://lb:6443"), at: KubeletStart.configuration)
+        let manifest = ModelHost.manifest(ModelHost.serverArguments + flags)
+        try self.system.put(manifest, at: "\(StaticPod.directory)/kube-apiserver.yaml")
+        try self.restore()
+        #expect(self.system.state.withLock { $0.kubeletStarts } == [nil, kubeconfig(expected)])
+        #expect(self.system.text(at: KubeletStart.configuration) == kubeconfig("https://lb:6443"))
+    }
+
     @Test("The control plane restarts on the restored data, another etcd is left alone, and an undo brings the old data back")
     func restoreAndUndo() throws {
         let before = self.system.processes()

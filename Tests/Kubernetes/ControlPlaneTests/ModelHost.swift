@@ -13,6 +13,8 @@ final class ModelHost: HostSystem {
         var commands: [String] = []
         /// What etcd found in `member/snap/db` at each start.
         var etcdStarts: [String?] = []
+        /// What the kubelet found in its kubeconfig at each start.
+        var kubeletStarts: [String?] = []
         var ignoresSignals = false
         /// A file that a process has open for a moment after it is no longer listed.
         var exitingFile: (any DiskFile)?
@@ -74,8 +76,10 @@ final class ModelHost: HostSystem {
     @discardableResult
     func run(_ command: [String]) throws(CommandError) -> String {
         let line = command.joined(separator: " ")
+        let kubeconfig = self.text(at: "/etc/kubernetes/kubelet.conf")
         self.state.withLock { state in
             state.commands.append(line)
+            if line == "systemctl start kubelet", !state.isKubeletRunning { state.kubeletStarts.append(kubeconfig) }
             if command.last == "kubelet" { state.isKubeletRunning = command[1] == "start" }
         }
         if line == "systemctl restart quorate.service" { try self.put("CapAmb:\t0000000000000004\n", at: "/proc/7/status") }

@@ -464,12 +464,11 @@ extension HostRestore {
             self.io.observe(host.clientURLs).hasQuorum
         }
         guard let server = try StaticPod.read("kube-apiserver", on: self.io.system),
-            let address = server.flag("advertise-address"),
+            let url = server.advertisedURL,
             server.flag("anonymous-auth") != "false"
         else { return self.io.print(["etcd serves."]) }
-        let url = "https://\(HostAndPort.bracketed(address)):\(server.flag("secure-port") ?? "6443")/readyz"
         try wait(for: "kube-apiserver's readiness", remedy: "etcd serves. See the API server's log in /var/log/pods") {
-            self.io.isAPIServerReady(at: url)
+            self.io.isAPIServerReady(at: "\(url)/readyz")
         }
         self.io.print(["etcd serves, and kube-apiserver is ready."])
     }
