@@ -30,6 +30,7 @@ struct RebuiltBaseTests {
         let result = try StoreVerification(try site.source(), scratch: "/verify", disk: site.disk)
         #expect(result.problems.isEmpty && result.ends[child.origin.timelineID]?.revision == report.revision)
         #expect(result.catalog[child.origin.timelineID]?.windows.last?.upperBound == child.now)
+        #expect(result.catalog[child.origin.timelineID]?.extent.hasSuffix(" until \(child.now)") == true)
     }
 
     @Test("Two restores in a row need no snapshot, also where only the first timeline's archives are asked for")

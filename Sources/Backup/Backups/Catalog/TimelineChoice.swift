@@ -80,7 +80,10 @@ extension Timeline {
     /// The times that it covers, for a user who is to choose among timelines.
     package var extent: String {
         guard let first = self.snapshots.first?.labels.takenAt, let last = self.snapshots.last?.labels.takenAt else {
-            return "no usable snapshot"
+            guard self.beginsWithoutSnapshot, let start = self.windows.first, let end = self.windows.last else {
+                return "no usable snapshot"
+            }
+            return "from \(start.lowerBound) until \(end.upperBound)"
         }
         let (start, end) = (self.windows.first?.lowerBound ?? first, self.windows.last?.upperBound ?? last)
         let times = "from \(min(start, first)) until \(max(end, last))"
