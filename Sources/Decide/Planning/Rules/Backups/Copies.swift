@@ -45,18 +45,15 @@ extension BackupRules {
 
     private func window(of copy: CopyObservation, _ catalog: BackupCatalog, _ old: BackupCopyStatus) -> RecoveryWindow? {
         guard self.spec.backup?.archive != nil else { return nil }
-        // After a restore, the copy restores the timeline before it until it has a snapshot of the new one.
-        if catalog[self.status.currentTimeline]?.snapshots.isEmpty != false {
-            let earlier = catalog.usableSnapshots.last?.labels.clusterID
-            return RestorablePoints(catalog, current: earlier, divergences: self.divergences, completeUntil: self.now).window
-        }
         let reached = copy.archive.flatMap { $0.clusterID == self.status.currentTimeline ? $0.completeUntil : nil }
         let recorded = old.recoveryWindow.flatMap { $0.latest <= self.now ? $0.latest : nil }
         let until = [reached, recorded].compactMap(\.self).max().map { min($0, self.now) }
-        return RestorablePoints(
-            catalog, current: self.status.currentTimeline, divergences: self.divergences, completeUntil: until
-        )
-        .window
+        let current = self.status.currentTimeline
+        let window = RestorablePoints(catalog, current: current, divergences: self.divergences, completeUntil: until).window
+        guard window == nil, catalog[current]?.snapshots.isEmpty != false else { return window }
+        // After a restore, the copy restores the timeline before it until it has a base for the new one.
+        let earlier = catalog.usableSnapshots.last?.labels.clusterID
+        return RestorablePoints(catalog, current: earlier, divergences: self.divergences, completeUntil: self.now).window
     }
 
     private func lag(of copy: CopyObservation, since recorded: Timestamp?) -> Duration? {
