@@ -70,6 +70,12 @@ package struct StoreVerification: Sendable {
         }
         for range in timeline.ranges where range.needsNoSnapshot || !range.snapshots.isEmpty {
             var path = timeline.path(from: range.needsNoSnapshot ? nil : range.snapshots.first)
+            // The earlier timeline may be encrypted for a key that is no longer in use.
+            if let snapshot = range.snapshots.first, let base = path.rebuiltBase,
+                reader.missingIdentity(along: base.parent) != nil
+            {
+                path = timeline.path(from: snapshot)
+            }
             let first = path.snapshot?.lastEntry ?? 0
             path.segments = range.segments.filter { $0.last >= first }
             guard reader.missingIdentity(along: path) == nil else {
