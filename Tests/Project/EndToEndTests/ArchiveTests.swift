@@ -59,8 +59,8 @@ extension EndToEnd {
                 // The restored member writes at the place of the one before, which led.
                 let second = try await stage.awaits("it is restored, and can be once more") {
                     $0.isSettled(1) && $0.status.clusterID != first.status.clusterID && $0.status.backup.recoveryWindow != nil
+                        && $0.status.backup.lastSnapshot?.clusterID == $0.status.clusterID
                 }
-                #expect(second.status.backup.lastSnapshot?.clusterID == second.status.clusterID)
                 await Writer(stage.connector, second.endpoints).write(50..<70)
                 try await Self.awaitsComplete(stage, second)
                 for member in second.status.members {
