@@ -153,7 +153,7 @@ package struct StoreAccess: Sendable {
     }
 
     /// Why a store counts as unavailable for a restore; nil if it responds to a small read, even with an error.
-    func outage(of store: BackupLocation, timeout: Duration = StoreOutage.timeout) async -> String? {
+    package func outage(of store: BackupLocation, timeout: Duration = StoreOutage.timeout) async -> String? {
         let result = await StoreOutage.probe(timeout: timeout) { () throws(BackupError) in
             try self.files(of: store).read(".probe", at: 0, count: 1)
         }

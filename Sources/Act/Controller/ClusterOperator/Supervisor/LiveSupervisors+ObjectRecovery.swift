@@ -57,13 +57,7 @@ private struct SupervisedCluster: RunningCluster {
 
     func connect(_ endpoints: [String]) -> any EtcdConnection { self.supervisor.members.connect(endpoints) }
 
-    func storeOutage() async -> String? {
-        let result = await StoreOutage.probe { () throws(BackupError) in
-            try self.supervisor.stores.files(of: self.paths.backups).read(".probe", at: 0, count: 1)
-        }
-        guard case .failure(let error) = result, error.code == .unavailable else { return nil }
-        return error.message
-    }
+    func storeOutage() async -> String? { await self.supervisor.stores.outage(of: self.paths.backups) }
 
     func snapshots() async throws -> (own: [SnapshotManifest], others: [SnapshotManifest]) {
         let listing = try await self.supervisor.stores.store(self.paths.backups).list(of: self.paths.snapshotOwner)
