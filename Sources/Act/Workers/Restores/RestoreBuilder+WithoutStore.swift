@@ -81,6 +81,18 @@ extension RestoreTarget {
 extension Restorer {
     /// How long an approval waits for a store that did not respond to its preview.
     private static let recheckTimeout = Duration.seconds(1)
+    /// How long a restore waits for a store that it cannot do without.
+    private static let lastTimeout = Duration.seconds(10)
+
+    static func unlistedStore(_ places: ClusterPaths) -> RecoveryError {
+        RecoveryError(.refused, places.backups.path, "the store has not been listed yet")
+    }
+
+    /// Whether the first store responds after all, once the other sources have turned out not to be enough.
+    func isStoreOnlySlow(for question: TargetQuery, _ places: ClusterPaths) async -> Bool {
+        guard question.from == nil, question.storeFallback?.listingFailure == nil else { return false }
+        return await self.stores.outage(of: places.backups, timeout: Self.lastTimeout) == nil && !Task.isCancelled
+    }
 
     /// Why the first store is left out of a restore; nil if it responds, is not read, or is waited for.
     /// - Throws: ``StoreUnavailableError`` if the query names a source in one of the cluster's stores that does not respond.
@@ -93,12 +105,12 @@ extension Restorer {
             let timeout = skipped == nil ? StoreOutage.timeout : Self.recheckTimeout
             if let cause = await self.stores.outage(of: places.backups, timeout: timeout) { return skipped?.cause ?? cause }
             if fallback.isListed { return nil }
-            guard let skipped else { throw RecoveryError(.refused, places.backups.path, "the store has not been listed yet") }
+            guard let skipped else { throw Self.unlistedStore(places) }
             return skipped.cause
         }
         let path = try SnapshotLocation.parse(from).path
         let store = ([places.backups] + places.copies.map(\.store)).first { "\(path)/".hasPrefix("\($0.path)/") }
-        if let store, let cause = await self.stores.outage(of: store) {
+        if let store, let cause = await self.stores.outage(of: store, timeout: Self.lastTimeout) {
             throw StoreUnavailableError(store.path, cause: cause, need: "the source \(from) is in it")
         }
         // A snapshot with a manifest, and a member's data with a target, are read with the cluster's WAL archive.

@@ -30,6 +30,18 @@ package struct Restorer: Sendable {
         _ question: TargetQuery, _ places: ClusterPaths, isServing: Bool = false, memberIDs: Set<UInt64> = [],
         refusal: SourceRefusal? = nil, _ report: @escaping ActionProgress.Report
     ) async throws -> TargetResolution {
+        let resolution = try await self.attempt(question, places, isServing, memberIDs, refusal, report)
+        guard case .storeUnavailable = resolution, await self.isStoreOnlySlow(for: question, places) else { return resolution }
+        guard question.storeFallback?.isListed == true else { return .refused(Self.unlistedStore(places).description) }
+        var patient = question
+        patient.storeFallback = nil
+        return try await self.attempt(patient, places, isServing, memberIDs, refusal, report)
+    }
+
+    private func attempt(
+        _ question: TargetQuery, _ places: ClusterPaths, _ isServing: Bool, _ memberIDs: Set<UInt64>,
+        _ refusal: SourceRefusal?, _ report: @escaping ActionProgress.Report
+    ) async throws -> TargetResolution {
         let job = IOJob(!isServing ? .outage : question.stagesData ? .prompt : .background)
         let disk = self.stores.backupDisk(for: places, job: job, progress: ActionProgress.decoding(report))
         if question.keepsAllWrites, let obstacle = try await self.unreadableLogs(of: memberIDs, places, disk, report) {

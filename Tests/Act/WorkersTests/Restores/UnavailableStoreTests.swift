@@ -121,6 +121,20 @@ struct UnavailableStoreTests {
         #expect(try await Self.refusal(question, world).contains("is in it"))
     }
 
+    @Test("A store that is needed gets a second chance")
+    func slowStore() async throws {
+        let world = try await Self.outage()
+        defer { world.killController() }
+        let isProbed = Flag()
+        world.bucket.fail { _, name in
+            name.hasSuffix(".probe") && !isProbed.value.exchange(true, ordering: .relaxed) ? .refusal(.unavailable) : nil
+        }
+        var question = try Self.question(world, hasSurvivor: true)
+        question.storeFallback?.obstacle = "it is needed"
+        let resolved = try await Self.restorable(question, world)
+        #expect(resolved.skippedStore == nil && resolved.snapshot != nil)
+    }
+
     @Test("A read that hangs counts as an outage")
     func probe() async throws {
         let isOver = Flag()
