@@ -67,13 +67,20 @@ struct SkippedStoreTests {
         #expect(try Action.resolveTarget(Self.question(play.input)).id != action.id, "a listing makes it another question")
     }
 
-    @Test("An approval without a plan must reach the last snapshot")
+    @Test("An approval without a plan must reach the last upload, or else the last revision that was seen")
     func withoutPlan() throws {
         var play = Self.lost()
         play.requests.restores = [Self.request(isApproved: true)]
-        let fallback = try #require(try Self.question(Self.unlisted(play.input)).storeFallback)
+        var input = play.input
+        input.cluster.status.revision += 100
+        let fallback = try #require(try Self.question(Self.unlisted(input)).storeFallback)
         #expect(fallback.obstacle == nil && fallback.lossRemedy != nil)
-        #expect(fallback.revision > 0 && fallback.revision == play.status.backup.lastSnapshot?.revision)
+        #expect(fallback.revision > play.status.backup.lastSnapshot?.revision ?? .max)
+        input.cluster.spec.backup?.archive = ArchiveSpec()
+        input.observed.archive = ArchiveObservation(
+            base: LogPosition(index: 0, term: 0), position: LogPosition(index: 900, term: 2),
+            clusterID: play.status.clusterID ?? "", openedAt: input.now)
+        #expect(try Self.question(input).storeFallback?.lastEntry == 900)
     }
 
     enum Knowledge: CaseIterable { case compared, notCompared, notListed, takenOver }

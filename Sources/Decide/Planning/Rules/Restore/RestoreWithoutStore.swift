@@ -32,8 +32,13 @@ extension RuleContext {
         let remedy = self.cluster.howTo(.planAgain(restore), "", " shows what can be restored without it")
         fallback.lossRemedy = remedy
         if case .revision = question.target { return fallback }
-        guard restore.isAutomatic || question.target != .latest else { return fallback }
-        guard let spooled = self.lastUploadableEntry(of: question.clusterID) else {
+        let spooled = self.lastUploadableEntry(of: question.clusterID)
+        guard restore.isAutomatic || question.target != .latest else {
+            // Nothing bounds the store, so it is taken to have all that the cluster was seen to have.
+            if spooled == nil { fallback.revision = max(fallback.revision, self.status.revision) }
+            return fallback
+        }
+        guard let spooled else {
             fallback.obstacle = "it may have writes that this controller lacks; \(remedy)"
             return fallback
         }
@@ -47,6 +52,10 @@ extension RuleContext {
 
     private func addKnownEnd(of clusterID: String, to fallback: inout StoreFallback) {
         fallback.lastEntry = self.catalog[clusterID]?.lastKnownEntry ?? 0
+        // The last listing may be much older than the last upload.
+        if let archive = self.input.observed.archive, archive.clusterID == clusterID {
+            fallback.lastEntry = max(fallback.lastEntry, archive.position.index)
+        }
         guard let last = self.status.backup.lastSnapshot, last.clusterID == clusterID else { return }
         fallback.revision = last.revision
     }
@@ -104,7 +113,7 @@ extension RestoreRules {
         let observed = self.input.observed
         guard let known = self.status.lastRestore?.skippedBackups, !known.isEmpty else { return }
         let isListed =
-            self.restoration == nil && observed.snapshots != nil && observed.snapshots?.conflict != .missing
+            self.restoration == nil && observed.snapshots != nil && observed.snapshots?.conflict == nil
             && observed.storeTrouble == nil && observed.archives.isCurrent
         var remaining: [SkippedBackups] = []
         for var skipped in known {
