@@ -81,6 +81,16 @@ struct RepeatedRestoreTests {
         #expect((restore.parameters[RecordedRestore.endOfBackups] != nil) == (revision == 5 && !isServing))
     }
 
+    @Test("A host that joins notes the first host's mark, though the backups have grown since")
+    func endOfBackupsWhenJoining() throws {
+        let (first, second) = (try RestoreModel(1, self.files), try RestoreModel(2, self.files))
+        (first.backedUp, second.backedUp) = (5, 9)
+        for model in [first, second] { model.withoutQuorum = [RestoreModel.original] }
+        try first.restore { $0.selection.target = .revision(5) }
+        try second.restore { $0.clusterID = first.data }
+        #expect(try second.journal.read().restores.last?.parameters[RecordedRestore.endOfBackups] != nil)
+    }
+
     @Test("An undo without the store is noted on the host")
     func undoWithoutStore() throws {
         let model = try self.recoveredSurvivor()

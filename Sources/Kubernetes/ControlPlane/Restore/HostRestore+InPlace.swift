@@ -112,8 +112,12 @@ extension HostRestore {
         if !lineage.record.accepts(data.clusterID) {
             restore.replacesRunningCluster = try self.authorizeReplacement(by: members, situation)
         }
-        let isServing = situation.live.hasQuorum && situation.live.revision >= data.revision
-        if !isServing { self.markEndOfBackups(&restore, of: data) }
+        if let first = lineage.record.restores.last(where: { $0.clusterID == data.clusterID && $0.isByCommand }) {
+            // The backups may have grown, and the old cluster may have lost its quorum, since the user approved it.
+            restore.parameters[RecordedRestore.endOfBackups] = first.parameters[RecordedRestore.endOfBackups]
+        } else if !situation.live.hasQuorum || situation.live.revision < data.revision {
+            self.markEndOfBackups(&restore, of: data)
+        }
         let plan = Plan(
             situation: situation, selection: selection, data: data, restore: restore, isJoining: joined != nil,
             excluded: excluded, apiServer: server, encryption: encryption, warnings: warnings, startWarnings: startWarnings)
