@@ -53,6 +53,23 @@ struct RestoreWithoutStoreTests {
         #expect(model.data == id)
     }
 
+    @Test("Another cluster's files are refused by the store's record if no etcd responds", arguments: [false, true])
+    func foreignFiles(isNewHost: Bool) throws {
+        let owners = """
+            {"owners": [], "externalClusters": {"cp": {"current": {"clusterID": "a1", "kubeSystemUID": "\(RestoreModel.uid)"}}}}
+            """
+        let files = MemoryFiles()
+        try files.put(".owners.json", Array(owners.utf8), if: .always)
+        let model = try RestoreModel(1, files, isNew: isNewHost)
+        if !isNewHost { try model.host.disk.deleteTree("/mnt/etcd/member") }
+        model.commands.fileSources = ["--from", "/s1"]
+        model.values["/registry/namespaces/kube-system"] = Array("22222222-2222-2222-2222-222222222222".utf8)
+        let refusal = #expect(throws: CommandError.self) {
+            try model.restore { ($0.members, $0.selection.snapshot) = (isNewHost ? nil : ["cp-1"], "s1") }
+        }
+        #expect(refusal?.message.contains("are of another cluster") == true && !model.wasStopped)
+    }
+
     @Test("A survivor is restored once from its own data, and the store can be told afterwards")
     func survivor() throws {
         let model = self.model

@@ -209,6 +209,8 @@ extension HostRestore {
     ) throws(CommandError) -> [String] {
         let hasStore = situation.lineage.store.outage == nil
         guard hasStore || self.readsFiles else { return [] }
+        let known = [situation.live.fingerprint, situation.lineage.record.current].compactMap { $0?.kubeSystemUID }
+        if let warning = try self.checkOrigin(ofFiles: contents, among: known) { return [warning] }
         let built = ClusterFingerprint(clusterID: data.clusterID, kubeSystem: contents.kubeSystem).kubeSystemUID
         // A member's own data says nothing about the backups that it is to continue.
         let (own, restored) =
@@ -232,22 +234,40 @@ extension HostRestore {
                 return ["\(evidence). The host has the backups' keys, so its etcd was probably started without its data"]
             }
         } else if let key, let then {
-            if key == then || key == stored(at: nil) { return [] }
+            if key == then || key == stored(at: nil) { return self.readsFiles && known.isEmpty ? [Self.unknownOrigin] : [] }
             evidence = "\(path) differs from the one in the backups"
         } else if hasStore, let id = situation.clusterID, self.source.timeline(of: id) == nil,
             !situation.lineage.record.restores.contains(where: { $0.clusterID == id })
         {
             evidence = "none of them is of this host's etcd cluster \(id)"
         } else {
-            return ["neither kube-system nor the host's keys could be compared, so check that the backups are this cluster's"]
+            return [Self.unknownOrigin]
         }
+        return [try self.allowOtherCluster(despite: evidence)]
+    }
+
+    /// Refuses files of another cluster. The keys in the store say nothing about them.
+    /// - Parameter known: The UIDs of kube-system that the running cluster and the store's record have.
+    /// - Returns: A warning, if they are restored anyway.
+    func checkOrigin(ofFiles contents: RestoredContents, among known: [String]) throws(CommandError) -> String? {
+        let built = ClusterFingerprint(clusterID: "", kubeSystem: contents.kubeSystem).kubeSystemUID
+        guard self.readsFiles, let own = known.first, !known.contains(where: { $0 == built }) else { return nil }
+        return try self.allowOtherCluster(despite: "kube-system has the UID \(own) here, and \(built ?? "none") in the files")
+    }
+
+    private static let unknownOrigin =
+        "neither kube-system nor the host's keys could be compared, so check that the backups are this cluster's"
+
+    /// - Returns: A warning.
+    private func allowOtherCluster(despite evidence: String) throws(CommandError) -> String {
+        let place = self.readsFiles ? "--from" : self.source.store.path
         guard self.options.allowsOtherCluster else {
             throw CommandError(
                 .unsafe,
-                "the backups in \(self.readsFiles ? "--from" : self.source.store.path) are of another cluster: \(evidence). Nothing was changed. Check "
-                    + "--from. To replace this host's cluster with that data anyway, add --allow-other-cluster")
+                "the backups in \(place) are of another cluster: \(evidence). Nothing was changed. Check --from. To replace "
+                    + "this host's cluster with that data anyway, add --allow-other-cluster")
         }
-        return ["the backups are of another cluster: \(evidence). This host keeps its own CAs and service-account key"]
+        return "the backups are of another cluster: \(evidence). This host keeps its own CAs and service-account key"
     }
 
     /// - Returns: The members of the restored cluster, and the names of the present ones that are not in it.

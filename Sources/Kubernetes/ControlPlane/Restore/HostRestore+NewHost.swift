@@ -33,6 +33,8 @@ extension HostRestore {
         let (files, encryption) = try self.readableFiles(for: data, newest: newestFiles)
         let plane = try NewControlPlane(files, name: node, address: address, on: system)
         try plane.check()
+        let known = [lineage.record.current?.kubeSystemUID].compactMap(\.self)
+        let foreign = try self.checkOrigin(ofFiles: encryption.contents, among: known)
         self.io.print(data.summary)
         self.io.print(field: "Member", ["\(node) at \(plane.peerURL)"])
         self.show(encryption)
@@ -42,7 +44,7 @@ extension HostRestore {
         let servers = files.otherServers.map {
             "\($0.resource) are in another etcd cluster, \($0.endpoints.joined(separator: ", ")), which is not restored"
         }
-        self.io.print(field: "Warning", lost + servers)
+        self.io.print(field: "Warning", (foreign.map { [$0] } ?? []) + lost + servers)
         let pods = AdditionalPod.all(in: files)
         self.io.print(
             field: "Not installed",
