@@ -117,7 +117,9 @@ def _settled_timeline(attempt: Attempt) -> str | None:
     """The cluster's timeline; None if anything but a restore could cause a rollback to be reported."""
     world, status = attempt.world, attempt.control_plane.status()
     store = world.store_of(attempt.control_plane.spec)
-    if world.faults or world.runs_previous_release or not store or store.losses or status.get("rollbackID"):
+    # A writer of the previous release reports every rollback.
+    has_old_host = any(host.release == "previous" for host in attempt.control_plane.hosts)
+    if world.faults or has_old_host or not store or store.losses or status.get("rollbackID"):
         return None
     timeline = status.get("timelineID")
     return str(timeline) if timeline and lookup(status, "backup.lastSnapshot.clusterID") == timeline else None

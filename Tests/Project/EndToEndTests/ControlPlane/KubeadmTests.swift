@@ -166,6 +166,8 @@ extension EndToEnd {
             let written = try #require(
                 try await self.json("ctl put /after rollback -w json", on: hosts[1])["header"]?["revision"]?.int)
             try await spare.wait(until: "\(Self.rehearse) --to-revision \(written)")
+            // Until a snapshot says who has made the rollback, a restore asks for a timeline.
+            try await hosts[0].wait(until: "! quorate get ec control-plane -o json | grep '\"rollbackID\"'")
             #expect(try await !hosts[0].run("quorate describe control-plane").contains("RollbackDetected"))
         }
 

@@ -90,10 +90,11 @@ extension EndToEnd {
         /// Nobody was paged for the restore, and the next one needs no timeline.
         private func expectBackups(on host: Host) async throws {
             try await Runbook.kubeadmBackups.follow(on: host)
+            // On a new host, only the second snapshot says who has made the rollback.
+            try await host.wait(
+                until: "quorate restore-files --from /mnt/backups --identity control-plane.agekey --snapshot-file /run/db")
             let description = try await host.run("quorate describe control-plane")
             #expect(!description.contains("RollbackDetected") && !description.contains("Rolled back"), "\(description)")
-            try await host.run(
-                "quorate restore-files --from /mnt/backups --identity control-plane.agekey --snapshot-file /run/db")
         }
 
         private func expectData(on host: Host) async throws {
