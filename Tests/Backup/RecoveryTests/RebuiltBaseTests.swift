@@ -148,7 +148,7 @@ struct RebuiltBaseTests {
     @Test("The stored sample of the record is read, and written the same")
     func storedSample() throws {
         let bytes = Array(
-            TemporaryDirectory.readText(Repository.path("Tests/Project/EndToEndTests/Stored/4ffcda8.origin.json")).utf8)
+            TemporaryDirectory.readText(Repository.path("Tests/Project/EndToEndTests/Stored/4033a6e.origin.json")).utf8)
         let origin = try #require(StoredOrigin(decoding: bytes, of: "origin.json", timelineID: "b76f2268de80196d").origin)
         #expect(origin.parent.hashKV != nil && origin.storageVersion == "3.5" && StoredOrigin.encoded(origin) == bytes)
         #expect(StoredOrigin(decoding: bytes, of: "origin.json", timelineID: "1").origin == nil)

@@ -12,9 +12,9 @@ internal import Testing
         #expect(manifest.labels.users == users)
     }
 
-    @Test("The origin of a restore that commit 41cd2c2 recorded is read")
+    @Test("The origin of a restore that commit 46f6839 recorded is read")
     func restoreOrigin() throws {
-        let path = Repository.path("Tests/Project/EndToEndTests/Stored/41cd2c2.snapshot")
+        let path = Repository.path("Tests/Project/EndToEndTests/Stored/46f6839.snapshot")
         let manifest = try #require(try SnapshotManifest.beside(path, disk: RealDisk()))
         #expect(manifest.labels.restoreOrigin == RestoreOrigin(timelineID: "6b427e539a316dd2", latestRevision: 3))
     }
