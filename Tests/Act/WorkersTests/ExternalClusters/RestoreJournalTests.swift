@@ -99,7 +99,7 @@ struct RestoreJournalTests {
         let (undo, found) = (
             Self.command("a1", replacing: "b1", target: "undo"), Self.restore("a1", replacing: "b1", .completed)
         )
-        #expect(try self.lineage(of: "a1", stored: [first, found], noted: [first, undo]) == ["undo"])
+        #expect(try self.lineage(of: "a1", stored: [first, found], noted: [first, undo]) == ["undo", "10m"])
     }
 
     @Test("A cluster that returns by itself is not taken for the restore that once made it")
