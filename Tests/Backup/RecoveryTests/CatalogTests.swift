@@ -349,7 +349,8 @@ struct CatalogTests {
         var request = RestoreRequest(from: [], to: "/out")
         request.sources.append(.backups(store))
         let error = #expect(throws: RecoveryError.self) { try Restore.resolve(request, disk: disk) }
-        #expect(error?.code == .refused && error?.what.hasSuffix("shop/c has abc; test/c has 1") == true)
+        let choices = ["shop/c has abc (from ", "); test/c has 1 (from "]
+        #expect(error?.code == .refused && choices.allSatisfy { error?.what.contains($0) == true })
         request.timeline = "abc"
         #expect(try Restore.resolve(request, disk: disk).index == backups.index)
 
