@@ -11,6 +11,9 @@ struct DomainGoldenTests {
         try golden(MemberPorts.self, #"{"client": 1, "peer": 1}"#)
         try golden(
             RestoredPoint.self, #"{"timelineID": "a", "entry": 1, "term": 2, "revision": 3, "digest": "b", "hashKV": 4}"#)
-        try golden(RestoredData.self, #""{\"revision\":1,\"startRevision\":2,\"sources\":[\"a\"]}""#)
+        let parent = #"{"clusterID":"a","raftIndex":1,"raftTerm":2,"revision":1,"digest":"b"}"#
+        let origin = #"{"clusterID":"c","parent":\#(parent),"member":"m","peerURL":"http://h:1","token":"t","startRevision":2}"#
+        let report = #"{"revision":1,"startRevision":2,"sources":["a"],"origin":\#(origin)}"#
+        try golden(RestoredData.self, report.debugDescription)
     }
 }
