@@ -154,12 +154,9 @@ package struct StoreAccess: Sendable {
 
     /// Why a store counts as unavailable for a restore; nil if it responds to a small read, even with an error.
     package func outage(of store: BackupLocation, timeout: Duration = StoreOutage.timeout) async -> String? {
-        let result = await StoreOutage.probe(timeout: timeout) { () throws(BackupError) in
-            try self.files(of: store).read(".probe", at: 0, count: 1)
-        }
-        guard case .failure(let error) = result, error.code == .unavailable, !Task.isCancelled else { return nil }
-        self.listings.noteOutage(of: store)
-        return error.message
+        let cause = await StoreOutage.cause(timeout: timeout) { () throws(BackupError) in try self.files(of: store) }
+        if cause != nil { self.listings.noteOutage(of: store) }
+        return cause
     }
 
     /// Suspends retention in a cluster's backup store while `work` reads it.
@@ -230,6 +227,18 @@ package struct StoreAccess: Sendable {
         guard places.backups.isInBucket || !places.encoding.isPlain else { return nil }
         let scanner = StreamingInspector(name: name, scratch: places.cluster.dataDirectory, disk: self.disk)
         return SnapshotStreaming(encoding: places.encoding, scanner: scanner)
+    }
+}
+
+extension StoreOutage {
+    /// Why a store counts as unavailable; nil if it responds to a small read, even with an error.
+    package static func cause(
+        timeout: Duration = Self.timeout, in files: @escaping @Sendable () throws(BackupError) -> any BackupFiles
+    ) async -> String? {
+        let result = await self.probe(timeout: timeout) { () throws(BackupError) in try files().read(".probe", at: 0, count: 1)
+        }
+        guard case .failure(let error) = result, error.code == .unavailable, !Task.isCancelled else { return nil }
+        return error.message
     }
 }
 

@@ -73,7 +73,7 @@ package struct RecoveryRun: Sendable, Hashable {
             runtime: runtime, buckets: BackupStoreCache.shared, disk: HostsDisk(own: disk, remote: hosts.map { [$0] } ?? []),
             clock: clock, names: self.names, specs: await self.specifiedClusters(client, disk),
             defaultEndpoint: { BackupStoreCache.defaultEndpoint(of: $0) })
-        takeover.onWait = { log.notice("\($0)") }
+        takeover.onNotice = { log.notice("\($0)") }
         let result: Result<Value, CommandError>
         do throws(CommandError) { result = .success(try await body(takeover)) } catch { result = .failure(error) }
         await hosts?.shutdown()

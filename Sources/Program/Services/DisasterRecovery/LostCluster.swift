@@ -20,6 +20,8 @@ struct LostCluster: Sendable {
     var store: FoundStore?
     /// The store that its record names, if it is to use ``store`` instead.
     var originalStore: BackupLocation?
+    /// Why its backup store is left out of the takeover; nil if that responds.
+    var storeOutage: String?
     /// How it gets a new CA; nil if it keeps its CA.
     var newAuthority: NewAuthority?
     /// Why it cannot be taken over; nil where it can.
@@ -174,7 +176,9 @@ extension LostCluster {
             if let controller = cluster.runningController, cluster.obstacle == nil {
                 lines.append("  its controller is still running on this host (pid \(controller.pid))")
             }
-            if cluster.cluster.spec.backup != nil, cluster.obstacle == nil {
+            if let notice = cluster.outageNotice, cluster.obstacle == nil {
+                lines += notice.map { "  \($0)" }
+            } else if cluster.cluster.spec.backup != nil, cluster.obstacle == nil {
                 let timeout = SignOfLife.timeout.components.seconds
                 lines.append("  it is taken over unless its former controller answers in the backup store within \(timeout) s")
             }
@@ -183,6 +187,16 @@ extension LostCluster {
         guard clusters.contains(where: { $0.obstacle == nil }) else { return lines }
         lines += [""] + own.map { "The controller will write: \($0)" }
         return lines + ["Nothing was changed. To take them over:  \(approval)"]
+    }
+
+    /// What a takeover without the backup store cannot check, as lines of the report; nil if that store responds.
+    var outageNotice: [String]? {
+        guard let cause = self.storeOutage else { return nil }
+        return [
+            "the backup store \(ClusterPaths(self.cluster).backups.label) is left out: \(cause)",
+            "not checked: whether another controller runs this cluster, or has restored it elsewhere. Make sure that none does",
+            "that is checked when the store responds, before any backup is written there",
+        ]
     }
 
     /// Every place that is written for the cluster once it is taken over, as lines of the report.

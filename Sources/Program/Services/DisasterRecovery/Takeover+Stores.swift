@@ -17,6 +17,24 @@ struct FoundStore: Sendable, Hashable {
 extension Takeover {
     // MARK: Searching
 
+    /// The clusters in the stores that `--store` names, or else in those of the specs.
+    /// - Parameter known: Names of clusters that were found with members.
+    /// - Returns: With the stores that were searched, for messages.
+    /// - Throws: If a store that was named does not respond. Without it, a cluster would get another store than the user meant.
+    func searchStores(except known: Set<String>) async throws(CommandError) -> (found: [LostCluster], searched: [String]) {
+        guard !self.stores.isEmpty else { return await self.storedForSpecs(except: known) }
+        let stores = await Self.thread.run { self.stores.map(self.withSpecAccess) }
+        let outages = await self.outages(of: stores)
+        for store in stores {
+            guard let cause = outages[store] else { continue }
+            throw CommandError(
+                .failed,
+                "the backup store \(store.label) is unavailable (\(cause)). To recover without it, remove it from --store: the "
+                    + "cluster.json beside the members' data is enough, and so is a copy of the store")
+        }
+        return (try await Self.thread.run { () throws(CommandError) in try self.stored() }, self.stores.map(\.path))
+    }
+
     /// The clusters in the stores that `--store` names. Blocks.
     func stored() throws(CommandError) -> [LostCluster] {
         var found: [LostCluster] = []
@@ -29,16 +47,21 @@ extension Takeover {
     }
 
     /// The lost clusters in the stores of the specs, each in the store of the spec with its name. A store that cannot be read
-    /// does not keep other clusters from being taken over. Blocks.
-    /// - Parameter known: Names of clusters that were found with members.
-    /// - Returns: With the stores that were searched, for messages.
-    func storedForSpecs(except known: Set<String>) -> (found: [LostCluster], searched: [String]) {
+    /// does not keep other clusters from being taken over.
+    private func storedForSpecs(except known: Set<String>) async -> (found: [LostCluster], searched: [String]) {
+        let all = self.specs.filter { $0.spec.backup != nil }.map { ClusterPaths($0, base: absolutePath(".")) }
+        let wanted = all.filter { !known.contains($0.cluster.key) }
+        let outages = await self.outages(of: wanted.map(\.backups))
         var (found, searched) = ([LostCluster](), [String]())
-        for spec in self.specs where spec.spec.backup != nil {
-            let places = ClusterPaths(spec, base: absolutePath("."))
-            guard !known.contains(places.cluster.key) else { continue }
+        for places in wanted {
+            let (store, name) = (places.backups, places.cluster.key)
             do throws(BackupError) {
-                found += try self.clusters(in: places.backups, depth: 0).filter { $0.name == places.cluster.key }
+                if let cause = outages[store] {
+                    self.onNotice("\(name): the backup store \(store.label) is not searched: \(cause)")
+                    throw BackupError(.unavailable, cause)
+                }
+                let stored = try await Self.thread.run { () throws(BackupError) in try self.clusters(in: store, depth: 0) }
+                found += stored.filter { $0.name == name }
                 searched.append(places.backups.path)
             } catch {
                 searched.append("\(places.backups.path) (which cannot be read: \(error.message))")
@@ -117,11 +140,13 @@ extension Takeover {
         return try self.clusters(in: .directory(lost.directory), depth: 0).first { $0.record.uid == record.uid }
     }
 
-    /// The term of a cluster in its store, if this controller has lost the store to another; else nil. Blocks.
-    func lostTerm(of cluster: EtcdCluster) -> Int64? {
+    /// The term of a cluster in its store, if this controller has lost the store to another; else nil.
+    func lostTerm(of cluster: EtcdCluster) async -> Int64? {
         let places = ClusterPaths(cluster)
-        guard let files = try? self.buckets.files(of: places.backups),
-            let entry = (try? StoreOwners(reading: files))?[places.cluster.uid], entry.term < 1 << 60
+        let store = places.backups
+        guard await self.outages(of: [store]).isEmpty,
+            let owners = try? await blocking({ try StoreOwners(reading: self.buckets.files(of: store)) }),
+            let entry = owners[places.cluster.uid], entry.term < 1 << 60
         else { return nil }
         switch entry.conflict(with: places.snapshotOwner.writer) {
         case .laterTerm?, .superseded?: return entry.term

@@ -29,8 +29,12 @@ struct Takeover: Sendable {
     var specs: [EtcdCluster] = []
     /// The S3 endpoint that the environment or the AWS profile gives a bucket without one; empty for AWS.
     var defaultEndpoint: @Sendable (S3Location) -> String
-    /// Is told what a takeover waits for.
-    var onWait: @Sendable (String) -> Void = { _ in }
+    /// Is told what a takeover waits for, and what it does without.
+    var onNotice: @Sendable (String) -> Void = { _ in }
+    /// How long a store has to respond. It is longer than for a restore, because only the store can show a former controller
+    /// on another host.
+    var storeTimeout = Duration.seconds(10)
+    let probes = StoreProbes()
 
     init(
         directories: [String], stores: [BackupLocation], keyFile: String, replacesAuthorities: Bool = false,
@@ -60,9 +64,7 @@ struct Takeover: Sendable {
     func find() async throws(CommandError) -> [LostCluster] {
         var found = try await self.besideMembers(below: self.directories)
         let running = Set(found.filter { $0.members?.isEmpty == false }.map(\.name))
-        let (stored, searched) = try await Self.thread.run { () throws(CommandError) in
-            try self.stores.isEmpty ? self.storedForSpecs(except: running) : (self.stored(), self.stores.map(\.path))
-        }
+        let (stored, searched) = try await self.searchStores(except: running)
         // A cluster that was found only in a store may have members, and a running controller, on this machine all the same.
         let unseen = stored.filter { lost in !found.contains { $0.record.uid == lost.record.uid } }
         if !unseen.isEmpty {
@@ -79,7 +81,19 @@ struct Takeover: Sendable {
             // Files on other machines are read for clusters that were asked about.
             _ = try? await self.runtime.members(of: ClusterPaths(lost.cluster).cluster)
         }
-        return await Self.thread.run { self.obstacles(chosen.map(self.relocated)) }
+        return await self.notingOutages(await Self.thread.run { self.obstacles(chosen.map(self.relocated)) })
+    }
+
+    /// A store in which a cluster was found has just responded, and may be the only place to show that the cluster still runs.
+    private func notingOutages(_ clusters: [LostCluster]) async -> [LostCluster] {
+        var clusters = clusters
+        let asked = clusters.indices.filter {
+            clusters[$0].obstacle == nil && clusters[$0].store == nil && clusters[$0].cluster.spec.backup != nil
+        }
+        let stores = asked.map { ClusterPaths(clusters[$0].cluster).backups }
+        let outages = await self.outages(of: stores)
+        for (index, store) in zip(asked, stores) { clusters[index].storeOutage = outages[store] }
+        return clusters
     }
 
     private func besideMembers(below directories: [String]) async throws(CommandError) -> [LostCluster] {
@@ -222,11 +236,15 @@ struct Takeover: Sendable {
 
     /// A store that fails does not delay the takeover of the members. The controller asks there before it takes that store.
     private func liveControllerObstacle(to lost: LostCluster) async throws -> String? {
+        if let notice = lost.outageNotice {
+            self.onNotice("\(lost.name): \(notice.joined(separator: "; "))")
+            return nil
+        }
         let store = ClusterPaths(lost.cluster).backups
         guard lost.cluster.spec.backup != nil, let files = try? await blocking({ try self.buckets.files(of: store) }),
             let sign = try? await blocking({ try SignOfLife.read(of: lost.record.uid, in: files) }), sign.isFresh
         else { return nil }
-        self.onWait(
+        self.onNotice(
             "\(lost.name): waiting \(SignOfLife.timeout.components.seconds) s for its former controller to answer in "
                 + store.label)
         guard try await sign.isAnswered(in: files, clock: self.clock) else { return nil }
@@ -246,7 +264,7 @@ struct Takeover: Sendable {
         if namesake.metadata.uid == lost.record.uid {
             // Another controller has had it or its store since, and may be gone: this one can take it back.
             if ClusterPaths(namesake).cluster.term ?? 0 < lost.record.term { return nil }
-            return await Self.thread.run { self.lostTerm(of: namesake) } == nil ? "this controller already manages it" : nil
+            return await self.lostTerm(of: namesake) == nil ? "this controller already manages it" : nil
         }
         if namesake.hasNeverStarted { return nil }
         return "this controller has another cluster of that name, with members: use another --data-dir, or delete "
@@ -258,7 +276,7 @@ struct Takeover: Sendable {
         var lost = lost
         if let former, former.metadata.uid == lost.record.uid {
             // The new term must be above the store's, even if the other controller's clock was ahead.
-            lost.record.term = max(lost.record.term, await Self.thread.run { self.lostTerm(of: former) } ?? 0)
+            lost.record.term = max(lost.record.term, await self.lostTerm(of: former) ?? 0)
         }
         let (taken, record) = lost.taken(at: self.clock.now())
         var cluster = taken

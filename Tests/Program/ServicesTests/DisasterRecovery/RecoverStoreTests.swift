@@ -146,6 +146,37 @@ struct RecoverStoreTests {
         try await state.close()
     }
 
+    @Test("A store that does not respond is asked once and left out, and the preview says what is not checked")
+    func unavailableStore() async throws {
+        let cluster = Self.cluster(endpoint: "http://127.0.0.1:1")
+        try self.put(ClusterRecord(cluster, authorities: nil).fileBytes, in: "/srv/data/orders", as: "cluster.json")
+        self.bucket.fail { _, _ in .refusal(.unavailable) }
+        var takeover = self.takeover([])
+        takeover.directories = ["/srv/data"]
+        takeover.specs = [cluster]
+        let found = try await takeover.find()
+        let report = LostCluster.report(found, own: [], approval: "").joined(separator: "\n")
+        #expect(report.contains("s3://etcd/orders at http://127.0.0.1:1 is left out: "), "\(report)")
+        #expect(report.contains("not checked: whether another controller") && !report.contains("answers in the backup store"))
+
+        let state = try await EmbeddedStore.open(directory: "/state", disk: self.disk)
+        #expect(try await takeover.take(found, into: state) == ["default/orders was taken over"])
+        let taken = try #require(try await ObjectStore(state).get(EtcdCluster.self, key: cluster.storeKey))
+        #expect(await takeover.lostTerm(of: taken) == nil)
+        #expect(self.bucket.takeCalls() == [.read: 1])
+        try await state.close()
+    }
+
+    @Test("A search that needs a store that does not respond fails, and names it", arguments: [true, false])
+    func neededStore(isNamed: Bool) async throws {
+        self.bucket.fail { _, _ in .refusal(.unavailable) }
+        var takeover = self.takeover(isNamed ? [.s3(S3Location(bucket: "etcd", prefix: "orders"))] : [])
+        takeover.specs = [Self.cluster(endpoint: "http://127.0.0.1:1")]
+        let error = await #expect(throws: CommandError.self) { _ = try await takeover.find() }
+        #expect(error?.message.contains(isNamed ? "remove it from --store" : "s3://etcd/orders (which cannot be read") == true)
+        #expect(self.bucket.takeCalls() == [.read: 1])
+    }
+
     /// Time passes without a wait, and a controller on another host may answer meanwhile.
     private struct AnsweringClock: WallClock {
         let base = TestClock()
