@@ -7,6 +7,8 @@ internal import Workers
 package struct BackupLister: Sendable {
     package let copies: @Sendable (EtcdCluster, _ findsRecipients: Bool) async -> [CopyObservation]
     let archiveListings: @Sendable (EtcdCluster) -> ArchiveListings?
+    /// The reconciler's; nil if this controller does not reconcile the cluster.
+    let reconciledArchives: @Sendable (EtcdCluster) -> ArchiveListings?
     /// Nil if there is no disk to read other stores from.
     let orphanFinder: @Sendable (EtcdCluster) -> OrphanFinder?
     /// For a caller that lists the WAL archives itself. A week's archive takes about a hundred requests.
@@ -16,10 +18,11 @@ package struct BackupLister: Sendable {
 extension LiveObserver {
     package var backupLister: BackupLister? {
         var observer = self
-        observer.listsArchives = false
+        observer.isForBackupReport = true
         return BackupLister(
             copies: { await self.observeCopies(of: $0, findsRecipients: $1) },
             archiveListings: { self.cache(of: $0).archiveListings },
+            reconciledArchives: { self.cache(of: $0).stores?.archiveListings },
             orphanFinder: { cluster in
                 self.disk.map { OrphanFinder(disk: $0, workers: self.cache(of: cluster).workers, permission: self.permission) }
             }, observerWithoutArchives: observer)

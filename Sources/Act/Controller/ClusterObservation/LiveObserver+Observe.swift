@@ -16,11 +16,15 @@ extension LiveObserver {
         var observed = await observer.observeMembers(of: cluster, paths)
         let directories = paths.expectedDirectories(of: cluster, mounts: observed.volumes?.controllerMounts)
         let store = self.store(paths.backups).requiring(directories.first { $0.path == paths.backups.path })
-        observed.setListing(await cache.list(store, at: paths.backups, for: paths.snapshotOwner))
+        if self.isForBackupReport, let last = await cache.lastListing(ifUnavailable: paths.backups) {
+            observed.setListing(last)
+        } else {
+            observed.setListing(await cache.list(store, at: paths.backups, for: paths.snapshotOwner))
+        }
         if ArchiveWork(cluster.spec, cluster.status, observed).hasSource {
             observed.archive = await self.archives.observation(of: cluster.storeKey)
         }
-        if self.listsArchives, let listings = cache.archiveListings {
+        if !self.isForBackupReport, let listings = cache.archiveListings {
             observed.archives = await listings.listing(of: cluster, paths, observed)
         }
         return observed

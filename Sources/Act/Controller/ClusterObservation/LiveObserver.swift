@@ -24,8 +24,8 @@ package struct LiveObserver: ClusterObserver {
     private(set) var userPoll: UserPollState?
     /// Nil if there is none to read WAL archives from.
     private(set) var disk: (any Disk)?
-    /// False for a caller that lists the WAL archives itself.
-    var listsArchives = true
+    /// Whether it observes for a backup report, which lists the WAL archives itself, and leaves out an unavailable bucket.
+    var isForBackupReport = false
     /// Recognises a restored external cluster; nil in a plan.
     private(set) var externalTasks: ExternalTasks?
     /// Finds the cache in a cluster's supervisor. Without one, nothing is remembered between calls.

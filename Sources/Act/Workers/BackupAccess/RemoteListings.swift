@@ -107,6 +107,15 @@ package final class RemoteListings: Sendable {
         return self.result(of: store, at: location.path)
     }
 
+    /// The last listing that succeeded, for a store that does not respond now.
+    package func lastListing(of location: BackupLocation, despite outage: String) -> Listing {
+        let store = self.stores.withLock { $0[location.path] }
+        let listed = store?.task.output?.listed
+        let error = BackupError(.unavailable, outage.contains(location.path) ? outage : "\(location.path): \(outage)")
+        return Listing(
+            snapshots: listed?.snapshots, trouble: BackupStoreProblem(error, since: store?.troubledSince, listedAt: listed?.at))
+    }
+
     /// A bucket's last listing, if it is recent, shows no problem, and its owner has changed only as during a restore. Listing
     /// again after each of those changes would prolong the outage.
     func listingBeforeRestore(of location: BackupLocation, for owner: SnapshotOwner) -> Listing? {

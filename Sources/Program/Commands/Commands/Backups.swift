@@ -1,9 +1,11 @@
 internal import ArgumentParser
+internal import Backups
 internal import Client
 internal import ClusterState
 internal import Platform
 internal import Recovery
 internal import Resources
+internal import Workers
 
 struct BackupsCommand: ControllerCommand {
     static let configuration = CommandConfiguration(
@@ -102,6 +104,13 @@ struct BackupsCommand: ControllerCommand {
     mutating func run() async throws {
         guard case .store(let path) = self.target else { return try await self.runWithController() }
         let (access, output) = (try self.keyring.open(), Output.standard())
+        // There is nothing else to show, so a store that is only slow is still waited for.
+        if SnapshotLocation.isInBucket(path),
+            let cause = await StoreOutage.cause(in: { () throws(BackupError) in try access.opener.files(ofStore: path) })
+        {
+            let lines = ["The backup store \(path) is unavailable (\(cause)). Still trying."]
+            for line in lines + access.alternatives(to: path, asksStore: false) { output.note("\(line)\n") }
+        }
         try access.namingAlternatives(to: path) {
             let source = try output.run { _ throws(RecoveryError) in try BackupSource(listing: path, disk: access.disk) }
             let listing = try source.map { source -> StoreListing in

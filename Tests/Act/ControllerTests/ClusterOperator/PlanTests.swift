@@ -2,11 +2,13 @@ import Backups
 import Codecs
 import EtcdFiles
 import EtcdWire
+import FakeBackupStore
 import Logging
 import Platform
 import Resources
 import StateStore
 import Testing
+import Workers
 
 @testable import ClusterState
 @testable import Controller
@@ -81,9 +83,10 @@ private struct Site {
         try await self.plans(runtime).plan(for: self.cluster("planned-now"))
     }
 
-    func plans(_ runtime: any RuntimeReader) -> ClusterPlans {
-        let observer = LiveObserver(
+    func plans(_ runtime: any RuntimeReader, cache: PlanCache? = nil) -> ClusterPlans {
+        var observer = LiveObserver(
             runtime: runtime, connector: FakeConnector { _ in [] }, archives: self.archives, clock: self.clock, disk: self.disk)
+        observer.findCache = { _ in cache }
         return ClusterPlans(
             objects: ObjectReader(self.store), observer: observer, clock: self.clock, baseDirectory: "/srv", zones: { _ in nil }
         )
@@ -133,6 +136,13 @@ private struct RunningMember: RuntimeReader {
     }
 }
 
+private struct OneBucket: BackupStores {
+    let bucket = MemoryFiles()
+
+    func files(of place: BackupLocation) -> any BackupFiles { self.bucket }
+    func files(at uri: String) -> (files: any BackupFiles, name: String) { (self.bucket, uri) }
+}
+
 @Suite("Looking changes nothing")
 struct PlanTests {
     @Test("A plan for a cluster that nobody made finds what was left, and writes nothing: no mark, no archive")
@@ -165,6 +175,30 @@ struct PlanTests {
         #expect(other.snapshots.isEmpty && other.window == nil && other.others.map(\.name) == ["orders-a"], "\(other)")
         #expect(site.disk.operationCount == files)
         #expect(try await site.revision == revision)
+        try await site.store.close()
+    }
+
+    @Test("A report names a bucket that does not respond, and has the reconciler's last listing", arguments: [true, false])
+    func backupsDuringOutage(wasListed: Bool) async throws {
+        let (site, buckets) = (try await Site(mark: "u1"), OneBucket())
+        var cluster = site.cluster("u1")
+        cluster.spec.backup?.store.s3 = S3StoreSpec(bucket: "etcd")
+        let (paths, store) = (ClusterPaths(cluster), site.snapshots)
+        let workers = WorkerGroup(Scheduler(clock: site.clock, isInline: true))
+        let environment = StoreEnvironment(store: { _ in store }, buckets: buckets, archives: site.archives, disk: site.disk)
+        let stores = StoreAccess(environment, workers: workers) { _ in }
+        if wasListed {
+            let listing = try await store.list(of: paths.snapshotOwner)
+            _ = await stores.listings.listing(of: paths.backups, for: paths.snapshotOwner) { listing }
+        }
+        buckets.bucket.fail { _, _ in .refusal(.unavailable) }
+        let plans = site.plans(site.runtime, cache: PlanCache(workers: workers, disk: site.disk, stores: stores))
+        let report = try await plans.backups(of: cluster, disk: site.disk)
+        #expect(report.isOutOfDate && report.isStoreUnreadable == !wasListed)
+        #expect(report.snapshots.map(\.name) == (wasListed ? ["orders-a"] : []))
+        #expect(report.notes.first?.contains(paths.backups.path) == true, "\(report.notes)")
+        #expect(report.notes.contains { $0.hasPrefix("not checked: ") } == wasListed)
+        #expect(buckets.bucket.takeCalls() == [.read: 1])
         try await site.store.close()
     }
 

@@ -23,7 +23,6 @@ extension ClusterPlans {
         }
         var clusters: [EtcdCluster] = []
         if input.observed.snapshots?.others.isEmpty == false { clusters = try await self.objects.list(EtcdCluster.self).items }
-        // A store that does not respond is not asked again for its archives.
         guard !snapshots.isEmpty else {
             var report = BackupAccount.report(input, among: clusters)
             report.recipients = BackupAccount.recipients(input, isArchiveListed: false)
@@ -31,6 +30,10 @@ extension ClusterPlans {
         }
         let places = ClusterPaths(input.cluster)
         input.observed.identityIDs = await places.identity?.recipientIDs(disk, (disk.stored as? BackupDisk)?.stores)
+        // A store that does not respond is not asked again for its archives.
+        if input.observed.storeTrouble?.error.code == .unavailable {
+            return Self.lastKnownReport(input, among: clusters, archives: lister?.reconciledArchives(cluster))
+        }
         let source = places.backupSource(snapshots, current: cluster.status.currentTimeline)
         // Segments that do not match their manifests are read, which a listing does without identities.
         let disk = DecodingDisk(disk, keyring: Keyring(remedy: "it is not read"), scratch: places.cluster.dataDirectory)
@@ -58,8 +61,7 @@ extension ClusterPlans {
                 obstacles = try await blocking { try search.find(predecessors) }
             } catch {
                 // The rest of the report is needed for a restore.
-                let obstacle = "other clusters' backups are kept, because it is not known whether they are needed: \(error)"
-                for labels in predecessors { obstacles[labels.uid] = obstacle }
+                for labels in predecessors { obstacles[labels.uid] = "\(Self.unknownNeed): \(error)" }
             }
         }
         var report = BackupAccount.report(input, among: clusters, obstacles: obstacles)
@@ -70,6 +72,29 @@ extension ClusterPlans {
         }
         report.notes += Self.encryptionNotes(
             found.segments.filter { $0.directory.hasPrefix(places.archives) }, snapshots, places)
+        return report
+    }
+
+    private static let unknownNeed = "other clusters' backups are kept, because it is not known whether they are needed"
+
+    /// The report from earlier listings of a store that does not respond.
+    private static func lastKnownReport(
+        _ input: DecisionInput, among clusters: [EtcdCluster], archives: ArchiveListings?
+    ) -> BackupReport {
+        var input = input
+        let status = input.cluster.status
+        if let last = archives?.lastListing(damaged: input.observed.damagedSegmentPaths(status)) {
+            input.observed.archives = last
+        }
+        var obstacles: [String: String] = [:]
+        if let listing = input.observed.snapshots {
+            for snapshot in SnapshotLineage(input.cluster, status, listing).predecessors {
+                obstacles[snapshot.labels.uid] = Self.unknownNeed
+            }
+        }
+        var report = BackupAccount.report(input, among: clusters, obstacles: obstacles)
+        report.recipients = BackupAccount.recipients(input, isArchiveListed: false)
+        report.notes.append("not checked: whether the store still has these backups. They are as the controller last saw them")
         return report
     }
 

@@ -74,7 +74,7 @@ final class LiveSupervisor: ClusterSupervisor {
         self.workers = workers
         self.members = members
         self.stores = stores
-        self.planCache = PlanCache(workers: workers, disk: stores.disk)
+        self.planCache = PlanCache(workers: workers, disk: stores.disk, stores: stores)
         self.idle = IdlePoller(
             monitor: LiveIdleMonitor(members: members, archives: stores.archives), clock: stores.clock, wake: signals.wake)
         self.archive = ArchiveWorker(archiver: environment.archiver, members: members, disk: stores.disk, quota: stores.quota)

@@ -268,7 +268,8 @@ package enum BackupAccount {
     private static func addNotes(_ builder: DecisionBuilder, to report: inout BackupReport) {
         if let problem = builder.input.observed.storeTrouble {
             let age = problem.listedAt.map { "from \($0)" } ?? "out of date"
-            report.notes.append("the list of snapshots is \(age): \(problem.error.message)")
+            // Commands give the first note as the cause.
+            report.notes.insert("the list of snapshots is \(age): \(problem.error.message)", at: 0)
         }
         report.notes += builder.divergenceNotes + builder.laterWritesNotes
         if let notice = builder.catalog.coldStorageNotice { report.notes.append(notice) }
