@@ -224,6 +224,23 @@ struct BackupsCommandTests {
         #expect(BackupsView.lines(report, of: "orders").first?.hasSuffix("restored from in the first store.") == true)
     }
 
+    @Test("A snapshot that cannot be looked up for a restore is not called missing", arguments: [true, false])
+    func lookupDuringOutage(wasListed: Bool) async throws {
+        var report = wasListed ? Self.report : BackupReport(time: Self.report.time)
+        report.isOutOfDate = true
+        report.isStoreUnreadable = !wasListed
+        report.notes = ["s3://etcd/orders does not respond"]
+        report.copies = [BackupCopyStatus(name: "offsite", store: "/offsite")]
+        let (response, recorder) = (report.json(), Recorder())
+        try await FakeController.run { _ in
+            .ok(response)
+        } _: { _, address in
+            #expect(await recorder.run(["restore", "orders", "--from", "orders-x"], at: address) == .failed)
+        }
+        #expect(recorder.notes.contains("cannot be looked up, because s3://etcd/orders does not respond"), "\(recorder.notes)")
+        #expect(recorder.notes.contains("--from /offsite/orders-x.snapshot"))
+    }
+
     @Test("Of a bucket it says what it has without the controller's machine")
     func places() {
         var report = Self.report

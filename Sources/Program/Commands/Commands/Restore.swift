@@ -138,15 +138,20 @@ struct Restore: ControllerCommand {
         // A word is a snapshot's name, unless a file has it.
         if let name = self.sources.from.first, !name.contains("/"), (try? RealDisk().stat(name)) == nil {
             let report = try await context.client.backups(of: self.cluster)
+            let failure = report.isStoreUnreadable || report.isOutOfDate ? report.notes.first : nil
             if let row = report.snapshot(named: name) {
+                if let failure { context.note("note: \(failure)\n") }
                 var command = self
                 command.sources.from = [row.uri]
                 return try await command.run(in: context)
             }
-            if !self.server.meansOperator, !report.isStoreUnreadable, name.hasPrefix("\(self.cluster)-"), !name.contains(".") {
-                let copies = report.copies.map {
-                    "\nThe copy \($0.name) may have it: --from \(shellQuoted("\($0.store)/\(name).snapshot"))"
-                }
+            let copies = report.copies.map {
+                "\nThe copy \($0.name) may have it: --from \(shellQuoted("\($0.store)/\(name).snapshot"))"
+            }
+            if let failure, !name.contains(".") {
+                throw CommandError(.failed, "the snapshot \(name) cannot be looked up, because \(failure)\(copies.joined())")
+            }
+            if !self.server.meansOperator, name.hasPrefix("\(self.cluster)-"), !name.contains(".") {
                 let list = "To list them:  quorate backups \(self.cluster)"
                 throw CommandError(.failed, "\(self.cluster) has no snapshot \(name). \(list)\(copies.joined())")
             }
