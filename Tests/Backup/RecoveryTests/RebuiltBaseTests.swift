@@ -67,6 +67,18 @@ struct RebuiltBaseTests {
         #expect(try site.read(.beforeDelete("a")).keys == ["a", "b", "c", "first", "new"])
     }
 
+    @Test("What only a survivor had is added to the earlier archive, which then reaches the point")
+    func survivor() async throws {
+        let site = try await RestoredSite(initial: [.clusterVersionSet(ClusterVersionSetRequest(ver: "3.5.0"))])
+        try site.parent.commit(.put(PutRequest(key: Array("unarchived".utf8))), isArchived: false)
+        let child = try site.restore(.latest, with: [site.parent.logPath])
+        let restored = RestoredEntries(through: child.origin.parent, in: [site.parent.logPath])
+        _ = try site.parent.archiver.append(restored, now: site.parent.now + .seconds(50))
+        try child.put("new")
+        #expect(try site.read(.latest).keys == ["a", "b", "c", "first", "new", "unarchived"])
+        #expect(try StoreVerification(try site.source(), scratch: "/verify", disk: site.disk).problems.isEmpty)
+    }
+
     enum Shortfall: CaseIterable { case laterWritesOfSurvivor, missingSegment, missingSnapshot, damagedRecord }
 
     @Test("No window is offered unless the store has the point", arguments: Shortfall.allCases)

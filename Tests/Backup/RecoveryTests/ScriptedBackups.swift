@@ -18,7 +18,7 @@ final class ScriptedBackups {
     /// The member's WAL.
     let logPath: String
     private let log: WriteAheadLog
-    private let archiver: LogArchiver
+    let archiver: LogArchiver
 
     /// - Parameter initial: Further requests that the snapshot includes.
     init(in directory: String, disk: any Disk, segmentBytes: Int64, initial: [InternalRaftRequest.Operation] = []) async throws

@@ -6,6 +6,7 @@ internal import Recovery
 internal import Resources
 package import Runtimes
 internal import StateStore
+internal import WALArchive
 
 /// Builds the database for a restore or its preview, and makes it the first member's data.
 package struct Restorer: Sendable {
@@ -160,9 +161,11 @@ package struct Restorer: Sendable {
     }
 
     /// Writes the data of the restored cluster's first member: the staged database, as the first state of a new cluster.
-    /// - Parameter rootPassword: The one in the spec. The data may have one that this controller has never known.
+    /// - Parameters:
+    ///   - key: The cluster's key in the state store.
+    ///   - rootPassword: The one in the spec. The data may have one that this controller has never known.
     package func restore(
-        _ restoration: Restoration, _ places: ClusterPaths, rootPassword: String?,
+        _ restoration: Restoration, of key: String, _ places: ClusterPaths, rootPassword: String?,
         _ report: @escaping ActionProgress.Report
     ) async throws {
         // The old members are stopped, and this is the data of their successor.
@@ -203,6 +206,11 @@ package struct Restorer: Sendable {
             return (wish.directory, data)
         }
         try Task.checkCancellation()
+        // Only before the member has its data: the archiver moves on as soon as it finds the new WAL.
+        if let point = data.origin?.parent {
+            let logs = restoration.movedAside.map { MemberWAL(dataDirectory: "\($0)/data", clientURL: "").directory }
+            await self.stores.archives.append(RestoredEntries(through: point, in: logs), to: key)
+        }
         try await self.runtime.fill(member, of: places.cluster, from: origin, with: directory, report: data)
         try? await blocking { try StagedData(places.cluster, disk: self.stores.disk).removeAll() }
     }

@@ -134,6 +134,21 @@ package final class LogArchiver {
         return progress
     }
 
+    /// Ends the open archive with the entries that a restore has kept. That does not say that no later ones were committed.
+    /// - Returns: Nil if it has them already, or they cannot be read.
+    func append(_ restored: RestoredEntries, now: Timestamp) throws(ArchiveError) -> Progress? {
+        guard let archive, !self.mustBegin else { return nil }
+        let entries = restored.read(after: archive.position, of: archive.clusterID, disk: self.disk)
+        guard !entries.isEmpty else { return nil }
+        // If the followed member ever writes again, its WAL is compared with the new end.
+        self.follower = nil
+        self.delayed = []
+        var progress = try ArchiveError.wrapping { try self.append(entries, to: archive, nil, mayDelay: false, now) }
+        progress.isAtEndOfLog = true
+        self.spooled = archive.spooled(now)
+        return progress
+    }
+
     /// Removes what no kept snapshot needs: of the archives of the cluster that is followed, and of those of its earlier lives.
     /// For a caller that does everything on one thread. ``LogArchives`` runs retention beside the archiver instead.
     package func retain(_ kept: KeptSnapshots) throws(ArchiveError) {

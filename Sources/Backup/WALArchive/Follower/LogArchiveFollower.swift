@@ -46,23 +46,6 @@ actor LogArchiveFollower {
     let housekeepingDue = Wakeup()
     let watchDue = Wakeup()
 
-    /// A change of any of these gives the uploader work.
-    private struct UploadTrigger: Equatable {
-        var location: ArchiveLocation?
-        var segment: String?
-        var isSent: Bool
-        var mayWait: Bool
-    }
-
-    /// A change of any of these gives housekeeping work.
-    private struct HousekeepingTrigger: Equatable {
-        var location: ArchiveLocation
-        var closed: ArchivedSegment?
-        var kept: KeptSnapshots?
-        var lostSegment: UInt64?
-        var newestKeyList: String?
-    }
-
     nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe self.thread.asUnownedSerialExecutor() }
 
     init(
@@ -250,6 +233,18 @@ actor LogArchiveFollower {
             return self.finishRound(try self.archiver.round(following: self.source.log, commit: self.source.commit, now: now))
         } catch {
             return self.failRound(error)
+        }
+    }
+
+    /// Adds what a restore has kept of the cluster, if its archive is still the open one.
+    func append(_ restored: RestoredEntries, now: Timestamp) {
+        guard self.beginRound(at: now) else { return }
+        do throws(ArchiveError) {
+            guard let progress = try self.archiver.append(restored, now: now) else { return }
+            _ = self.finishRound(progress)
+            self.uploadDue.signal()
+        } catch {
+            _ = self.failRound(error)
         }
     }
 

@@ -306,6 +306,12 @@ package final class LogArchives: Sendable {
         }
     }
 
+    /// Has a replaced cluster's archive completed, before the WAL of its successor is followed. It does not wait for a slow disk.
+    package func append(_ restored: RestoredEntries, to key: String) async {
+        guard let follower = self.state.withLock({ $0.followed[key]?.follower }) else { return }
+        await within(Self.timeout, self.clock) { [clock] in await follower.append(restored, now: clock.now()) }
+    }
+
     /// Notes the cluster's commit index at a later time, under the leader that was last passed to ``follow(_:_:_:)``.
     /// - Returns: Whether the archive keeps up, and has no problem that is new since then.
     package func confirmCommit(_ index: UInt64, at time: Timestamp, of key: String) -> Bool {
