@@ -2,11 +2,13 @@ package import Backups
 package import Platform
 package import Resources
 
-/// A restore target, and the data to resolve it against.
+/// What a request asks for, and the data to resolve that against. The properties of its source can be used on it directly.
+@dynamicMemberLookup
 package struct TargetQuery: Sendable, Hashable {
     /// The restore that asks; empty for a cluster that is to be created.
     package var asker: String
-    package var target: RestoreTarget
+    /// If it names a snapshot, data directory or backup store, that is used instead of `snapshots`.
+    package var source: RestoreSource
     /// The cluster's own snapshots, oldest first, and why those that verification found damaged cannot be used.
     package var snapshots: [SnapshotManifest]
     package var damagedSnapshots: [String: String] = [:]
@@ -20,9 +22,6 @@ package struct TargetQuery: Sendable, Hashable {
     package var survivors: [String] = []
     /// Whether others created the cluster, perhaps on a copied database. A survivor's WAL alone may then lack earlier data.
     package var wasAdopted = false
-    /// The snapshot, data directory or backup store that was named. It is used instead of `snapshots`.
-    package var from: String?
-    package var options = RecoveryOptions()
     /// See ``RestoreBasis/sourceEnd``. Data that was built before it changed is not used.
     package var sourceEnd: String?
     /// Of the live keys that the source of a switchover has handed over.
@@ -48,12 +47,16 @@ package struct TargetQuery: Sendable, Hashable {
     /// The releases that the members of the replaced cluster reported last.
     package var releases: [String] = []
 
-    package init(asker: String, target: RestoreTarget, snapshots: [SnapshotManifest], clusterID: String, from: String? = nil) {
+    package init(asker: String, source: RestoreSource = .blank, snapshots: [SnapshotManifest], clusterID: String) {
         self.asker = asker
-        self.target = target
+        self.source = source
         self.snapshots = snapshots
         self.clusterID = clusterID
-        self.from = from
+    }
+
+    package subscript<Value>(dynamicMember keyPath: WritableKeyPath<RestoreSource, Value>) -> Value {
+        get { self.source[keyPath: keyPath] }
+        set { self.source[keyPath: keyPath] = newValue }
     }
 
     /// Identifies the question, while snapshots come and go.

@@ -429,7 +429,8 @@ struct SentArchiveTests {
         metadata.annotations[baseDirectoryAnnotation] = "/srv"
         let cluster = EtcdCluster(metadata: metadata, spec: EtcdClusterSpec())
         var question = TargetQuery(
-            asker: "r", target: .revision(7), snapshots: [], clusterID: "abc", from: "s3://etcd/orders/a.snapshot")
+            asker: "r", source: RestoreSource(from: "s3://etcd/orders/a.snapshot", target: .revision(7)), snapshots: [],
+            clusterID: "abc")
         // A preview says so at once.
         guard case .resolved(.refused) = try await executor.perform(.resolveTarget(question), on: cluster) else {
             Issue.record("the preview is not refused")

@@ -18,7 +18,7 @@ extension HibernationTests {
         resolved.clusterID = "b"
         resolved.lastEntry = 7
         let choice = RestoreChoice(
-            question: TargetQuery(asker: "", target: .latest, snapshots: [], clusterID: ""), resolved: resolved)
+            question: TargetQuery(asker: "", snapshots: [], clusterID: ""), resolved: resolved)
         var (unlisted, stale, damaged) = (play.input, play.input, play.input)
         unlisted.observed.snapshots = nil
         stale.observed.storeTrouble = BackupStoreProblem(BackupError(.unavailable, "timeout"))

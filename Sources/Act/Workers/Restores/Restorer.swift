@@ -356,8 +356,8 @@ extension Restoration {
     /// The question that leads to the same data, now that the members' data is moved aside.
     fileprivate func question(_ uri: String?, _ disk: any Disk) throws -> TargetQuery {
         let timeline = self.replayed?.id ?? self.snapshot?.clusterID ?? self.replacedClusterID ?? ""
-        var question = TargetQuery(
-            asker: "", target: self.settledTarget, snapshots: [], clusterID: self.lostCluster ?? timeline, from: self.from)
+        let source = RestoreSource(from: self.from, target: self.settledTarget)
+        var question = TargetQuery(asker: "", source: source, snapshots: [], clusterID: self.lostCluster ?? timeline)
         question.options = self.recovery
         if let uri, self.from == nil {
             let manifest = try SnapshotManifest.beside(try SnapshotLocation.parse(uri).path, disk: disk)

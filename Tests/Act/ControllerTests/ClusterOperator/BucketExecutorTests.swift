@@ -81,7 +81,7 @@ struct BucketExecutorTests {
         let machine = try await Machine()
         defer { try? RealDisk().removeTree(machine.directory) }
         let manifest = try await machine.takeSnapshot("orders-a")
-        var question = TargetQuery(asker: "r", target: .latest, snapshots: [manifest], clusterID: "abc")
+        var question = TargetQuery(asker: "r", snapshots: [manifest], clusterID: "abc")
         guard case .resolved(.restorable(let shown)) = try await machine.perform(.resolveTarget(question)) else {
             Issue.record("the preview failed")
             return
@@ -231,7 +231,7 @@ private struct Machine {
 
     /// Builds the data of a restore, as the controller does before it stops any member.
     func build(from source: String) async throws -> ResolvedTarget {
-        var question = TargetQuery(asker: "r", target: .latest, snapshots: [], clusterID: "", from: source)
+        var question = TargetQuery(asker: "r", source: RestoreSource(from: source), snapshots: [], clusterID: "")
         question.stagesData = true
         let outcome = try await self.perform(.resolveTarget(question))
         guard case .resolved(.restorable(let resolved)) = outcome else {

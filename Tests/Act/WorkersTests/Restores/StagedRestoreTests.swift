@@ -117,7 +117,7 @@ struct StagedRestoreTests {
         var cluster = site.cluster
         cluster.status.members = [MemberStatus(name: "orders-1")]
         cluster.status.members[0].id = "7"
-        var question = TargetQuery(asker: "r", target: .latest, snapshots: [], clusterID: "9")
+        var question = TargetQuery(asker: "r", snapshots: [], clusterID: "9")
         (question.replaysArchive, question.stagesData) = (true, true)
         let outcome = try await site.executor.perform(.resolveTarget(question), on: cluster)
         #expect("\(outcome)".contains("No member was stopped") == (fault != .none), "\(outcome)")
@@ -230,7 +230,7 @@ private final class LostSite {
     func inode(of name: String) throws -> UInt64 { try #require(try self.disk.stat("\(self.data)/\(name)")).inode }
 
     func resolve(approving preview: ResolvedTarget?, stages: Bool = false) async throws -> ResolvedTarget {
-        var question = TargetQuery(asker: "r", target: .latest, snapshots: [], clusterID: "9")
+        var question = TargetQuery(asker: "r", snapshots: [], clusterID: "9")
         question.includesLaterWrites = true
         question.survivors = ([self.survivor] + self.otherSurvivors).map { "\($0)/data" }
         question.stagesData = stages || preview != nil

@@ -30,7 +30,7 @@ struct UnavailableStoreTests {
 
     private static func question(_ world: BackupFaultWorld, hasSurvivor: Bool) throws -> TargetQuery {
         let snapshots = try #require(world.controller?.lastInput?.observed.snapshots?.snapshots)
-        var question = TargetQuery(asker: "r", target: .latest, snapshots: snapshots, clusterID: world.status.clusterID ?? "")
+        var question = TargetQuery(asker: "r", snapshots: snapshots, clusterID: world.status.clusterID ?? "")
         question.includesLaterWrites = true
         question.survivors = hasSurvivor ? [world.source.process.place.dataDirectory] : []
         question.storeFallback = StoreFallback()

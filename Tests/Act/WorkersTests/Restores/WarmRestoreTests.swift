@@ -171,7 +171,7 @@ struct WarmRestoreTests {
             try host.local.replace("\(paths.replicaDirectory)/\(name)", with: bytes)
         }
         var question = TargetQuery(
-            asker: "r", target: .latest, snapshots: [], clusterID: "", from: variant == 1 ? "/lost" : paths.backups.path)
+            asker: "r", source: RestoreSource(from: variant == 1 ? "/lost" : paths.backups.path), snapshots: [], clusterID: "")
         question.mayUseReplicaAlone = true
         if variant == 2 { question.sourceFailure = "timeout" }
         if variant == 3 { try world.host.volume.deleteTree(paths.archives) }
@@ -217,7 +217,7 @@ struct WarmRestoreTests {
         let changed = try #require(try KeyHash.ofLiveKeys(path, at: revision, disk: disk))
         try #require(changed != sound)
 
-        var question = TargetQuery(asker: "r", target: .latest, snapshots: [], clusterID: "", from: paths.backups.path)
+        var question = TargetQuery(asker: "r", source: RestoreSource(from: paths.backups.path), snapshots: [], clusterID: "")
         var builder = RestoreBuilder(places: paths, staged: StagedData(paths.cluster, disk: disk), disk: disk, progress: nil)
         builder.context.replicaUse = .take
         question.sourceHash = sound
@@ -263,7 +263,8 @@ struct WarmRestoreTests {
 
         let snapshots = try #require(try BackupSource(store: paths.backups.path, disk: disk)).snapshots
         for (isApproved, allowsDamage) in [(false, false), (true, true), (true, false)] {
-            var question = TargetQuery(asker: "r", target: .revision(revision), snapshots: snapshots, clusterID: "")
+            var question = TargetQuery(
+                asker: "r", source: RestoreSource(target: .revision(revision)), snapshots: snapshots, clusterID: "")
             question.stagesData = isApproved
             question.options.allowsDamagedLog = allowsDamage
             var builder = RestoreBuilder(

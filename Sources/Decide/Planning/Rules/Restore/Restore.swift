@@ -169,7 +169,7 @@ extension RestoreRules {
 
     /// Restores an earlier cluster of this name from its snapshots and WAL archive, for `spec.bootstrap.mode`.
     mutating func beginBootstrapRestore(fromLatestOf snapshots: [SnapshotManifest]) -> RuleResult? {
-        var question = TargetQuery(asker: "", target: .latest, snapshots: snapshots, clusterID: "")
+        var question = TargetQuery(asker: "", snapshots: snapshots, clusterID: "")
         question.stagesData = true
         question.includesLaterWrites = true
         switch self.answer(to: question, of: nil) {

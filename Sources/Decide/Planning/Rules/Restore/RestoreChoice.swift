@@ -65,9 +65,7 @@ extension RuleContext {
     /// - Parameter restore: The request; nil for a cluster that is created from a backup.
     func choice(for source: RestoreSource, of restore: EtcdRestore?) -> RestoreChoiceResult {
         var question = TargetQuery(
-            asker: restore?.metadata.name ?? "", target: source.target, snapshots: [], clusterID: self.replacedClusterID ?? "",
-            from: source.from)
-        question.options = source.options
+            asker: restore?.metadata.name ?? "", source: source, snapshots: [], clusterID: self.replacedClusterID ?? "")
         question.wasAdopted = self.status.adoption != nil
         question.sourceEnd = self.sourceEnd
         question.mayUseReplicaAlone = restore.map(self.mayPromoteReplicaAlone) ?? false

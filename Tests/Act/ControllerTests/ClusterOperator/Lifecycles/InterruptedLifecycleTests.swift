@@ -125,7 +125,7 @@ struct InterruptedLifecycleTests {
         let snapshots = try await controller.executor.supervisor(of: controller.cluster).stores.store(paths.backups).list()
             .snapshots
         func resolve() async throws -> ResolvedTarget? {
-            var question = TargetQuery(asker: "", target: .latest, snapshots: snapshots, clusterID: "")
+            var question = TargetQuery(asker: "", snapshots: snapshots, clusterID: "")
             question.includesLaterWrites = true
             let resolution = try await controller.executor.supervisor(of: controller.cluster).restorer.resolve(question, paths)
             { _ in }

@@ -54,7 +54,7 @@ struct TenantIsolationTests {
         /// The revision that a fenced promotion restores; nil if it is refused.
         func promote(sourceFailure: String? = nil) async throws -> Int64? {
             let from = SnapshotLocation(path: try #require(ClusterPaths(self.cluster).standbySource).path).uri
-            var question = TargetQuery(asker: "promotion", target: .latest, snapshots: [], clusterID: "", from: from)
+            var question = TargetQuery(asker: "promotion", source: RestoreSource(from: from), snapshots: [], clusterID: "")
             question.mayUseReplicaAlone = true
             question.keepsReplica = true
             question.stagesData = true
