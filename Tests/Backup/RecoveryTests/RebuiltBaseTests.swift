@@ -77,6 +77,19 @@ struct RebuiltBaseTests {
         try child.put("new")
         #expect(try site.read(.latest).keys == ["a", "b", "c", "first", "new", "unarchived"])
         #expect(try StoreVerification(try site.source(), scratch: "/verify", disk: site.disk).problems.isEmpty)
+
+        // A majority that was cut off has committed another entry in its place.
+        let old = try LogReader.read(site.parent.logPath, after: WALSnapshot(), disk: site.disk).entries
+        let put = InternalRaftRequest(operation: .put(PutRequest(key: Array("majority".utf8))))
+        let log = try WriteAheadLog.create(
+            "/site/returned", metadata: WALMetadata(nodeID: 8, clusterID: 0xabc).encoded(), disk: site.disk,
+            configuration: WALConfiguration(preallocates: false))
+        try log.append(
+            old.dropLast() + [RaftEntry(term: 3, index: site.parent.index, data: put.encoded())],
+            HardState(term: 3, vote: 8, commit: site.parent.index))
+        var request = RestoreRequest(from: [site.parent.path, "/site/returned"], to: "/returned")
+        request.timeline = "abc"
+        #expect(try site.read(request).keys == ["a", "b", "c", "first", "majority"])
     }
 
     enum Shortfall: CaseIterable { case laterWritesOfSurvivor, missingSegment, missingSnapshot, damagedRecord }
@@ -184,8 +197,11 @@ private final class RestoredSite {
     func read(_ target: RestoreTarget, from source: BackupSource? = nil) throws -> (keys: [String], report: RestoreReport) {
         self.count += 1
         let input = HistoryInput(backups: try source ?? self.source())
-        let (file, report) = try Restore.materialize(
-            RestoreRequest(input, to: "/\(self.count)", target: target), disk: self.disk)
+        return try self.read(RestoreRequest(input, to: "/\(self.count)", target: target))
+    }
+
+    func read(_ request: RestoreRequest) throws -> (keys: [String], report: RestoreReport) {
+        let (file, report) = try Restore.materialize(request, disk: self.disk)
         let backend = try BoltBackend(BoltDatabase.open(file.path, disk: self.disk))
         defer { try? backend.close() }
         let found = try Store(backend: backend).range(RangeRequest(key: [0], rangeEnd: [0])).kvs

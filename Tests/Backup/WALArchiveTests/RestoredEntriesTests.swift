@@ -45,6 +45,8 @@ struct RestoredEntriesTests {
         #expect(progress.completeUntil == nil, "a majority that was cut off may have committed more")
         let archived = try LogReader.read(progress.directory, after: WALSnapshot(), disk: self.disk).entries
         #expect(archived.map(\.term) == [1, 2, 3, 3] && archived.last?.data == Array("chosen".utf8))
+        let end = try #require(self.archiver.spooled)
+        #expect(try ArchiveDirectory(progress.directory, disk: self.disk).times(of: end.segment).last?.isUnconfirmed == true)
         #expect(try self.append(through: 4, term: 3, from: logs) == nil)
     }
 
@@ -56,13 +58,15 @@ struct RestoredEntriesTests {
         #expect(self.archiver.spooled?.position.index == 2)
     }
 
-    @Test("If the old cluster goes on with other entries after all, its archive is not continued")
+    @Test("The WAL of an old member that returns is not archived, but that of the new cluster is")
     func resumed() throws {
         try #require(try self.append(through: 3, term: 2, from: ["/followed/wal"]) != nil)
         let majority = try self.log("majority", terms: [1, 2, 3, 3], commit: 4)
         let error = #expect(throws: ArchiveError.self) {
             try self.archiver.round(following: majority, now: self.now + .seconds(2))
         }
-        #expect(error?.message.contains("a new WAL archive is started") == true)
+        #expect(error?.message.contains("a restore has replaced this cluster") == true)
+        let restored = try self.log("restored", terms: [1, 2], commit: 2, clusterID: 9)
+        #expect(try self.archiver.round(following: restored, now: self.now + .seconds(3)).clusterID == 9)
     }
 }

@@ -207,7 +207,8 @@ package struct Restorer: Sendable {
         }
         try Task.checkCancellation()
         // Only before the member has its data: the archiver moves on as soon as it finds the new WAL.
-        if let point = data.origin?.parent {
+        // A store that was left out may have other entries in their place, which must be found as later writes.
+        if let point = data.origin?.parent, restoration.skippedStore == nil {
             let logs = restoration.movedAside.map { MemberWAL(dataDirectory: "\($0)/data", clientURL: "").directory }
             await self.stores.archives.append(RestoredEntries(through: point, in: logs), to: key)
         }

@@ -185,8 +185,9 @@ struct RestoreEvidence {
         if let metadata = facts.metadata { self.clusters.append((source.path, metadata.clusterID)) }
         self.logFacts.append(facts)
         for var stretch in facts.stretches {
-            if source.kind == .archive { stretch.commit = stretch.lastIndex }
-
+            if source.kind == .archive {
+                stretch.commit = min(stretch.lastIndex, facts.state.vote == RestoredEntries.vote ? facts.state.commit : .max)
+            }
             self.logs.append(Log(source: place, facts: facts, stretch: stretch))
         }
         if segments == nil, source.kind == .archive { try self.addMarks(of: facts, disk) }

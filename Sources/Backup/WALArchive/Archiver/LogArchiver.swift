@@ -92,6 +92,8 @@ package final class LogArchiver {
     private var began: String?
     /// Whether the existing archive cannot be continued.
     private var mustBegin = false
+    /// Of the archive that ends with ``RestoredEntries``. An old member that returns may have other entries in their place.
+    private var replacedClusterID: UInt64?
     /// What the last round left; nil before the first, and after an error. An ``ArchiveMirror`` goes by it.
     package private(set) var spooled: Spooled?
     /// Up to where ``pruneSpool(_:through:)`` has removed what it may.
@@ -134,19 +136,23 @@ package final class LogArchiver {
         return progress
     }
 
-    /// Ends the open archive with the entries that a restore has kept. That does not say that no later ones were committed.
+    /// Ends the open archive with the entries that a restore has kept.
     /// - Returns: Nil if it has them already, or they cannot be read.
     func append(_ restored: RestoredEntries, now: Timestamp) throws(ArchiveError) -> Progress? {
         guard let archive, !self.mustBegin else { return nil }
         let entries = restored.read(after: archive.position, of: archive.clusterID, disk: self.disk)
         guard !entries.isEmpty else { return nil }
-        // If the followed member ever writes again, its WAL is compared with the new end.
+        self.replacedClusterID = archive.clusterID
         self.follower = nil
-        self.delayed = []
-        var progress = try ArchiveError.wrapping { try self.append(entries, to: archive, nil, mayDelay: false, now) }
-        progress.isAtEndOfLog = true
+        do { try archive.end(with: entries, max(now, self.clock?.now() ?? now)) } catch {
+            self.close()
+            throw ArchiveError(wrapping: error)
+        }
         self.spooled = archive.spooled(now)
-        return progress
+        return Progress(
+            directory: archive.directory.path, clusterID: archive.clusterID, openedAt: archive.beganAt, base: archive.base,
+            position: archive.position, commit: archive.position.index, completeUntil: archive.completeUntil, entries: [],
+            began: self.began, caughtUpAt: now, runStart: archive.run?.first, isAtEndOfLog: true)
     }
 
     /// Removes what no kept snapshot needs: of the archives of the cluster that is followed, and of those of its earlier lives.
@@ -308,6 +314,9 @@ package final class LogArchiver {
     private func attach(to log: String, _ now: Timestamp) throws {
         // An archive belongs to the whole cluster, not to the member that happens to be followed.
         let metadata = WALMetadata(nodeID: 0, clusterID: try self.metadata(of: log).clusterID)
+        guard metadata.clusterID != self.replacedClusterID else {
+            throw ArchiveError("\(log): a restore has replaced this cluster; restart the controller to archive it again")
+        }
         if let archive = self.archive, archive.clusterID != metadata.clusterID {
             // The log belongs to a new cluster: the old archive is complete.
             self.close()

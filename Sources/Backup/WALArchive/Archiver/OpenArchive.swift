@@ -173,6 +173,18 @@ final class OpenArchive {
         try self.mark(last.index, now, isUnconfirmed: isUnconfirmed || self.backlog != nil)
     }
 
+    /// Appends ``RestoredEntries``. Nothing may follow them, and their segment must stay open: a manifest cannot say that
+    /// they may not be committed.
+    func end(with entries: [RaftEntry], _ now: Timestamp) throws {
+        guard let last = entries.last else { return }
+        precondition(entries[0].index == self.position.index + 1, "an archive has no gaps")
+        if let markedAt, let completeUntil, completeUntil > markedAt { try self.mark(self.position.index, completeUntil) }
+        try self.log.append(
+            entries, HardState(term: self.position.term, vote: RestoredEntries.vote, commit: self.position.index))
+        self.position = LogPosition(index: last.index, term: last.term)
+        try self.mark(last.index, now, isUnconfirmed: true)
+    }
+
     /// Notes that nothing was committed until then but what is here. A quiet log is marked now and then, which proves that
     /// it was.
     func complete(_ commit: LogArchiver.Commit, _ now: Timestamp) throws {

@@ -6,9 +6,11 @@ package import Platform
 /// The last entries of a cluster that a restore has replaced, which its WAL archive may lack.
 ///
 /// For example, the archive ends at entry 180 when quorum is lost. A survivor also has 181 to 183, and does not know whether
-/// they were committed. The restore keeps them, so they are a part of the history from then on. With them in the archive, the
-/// backups reach the point that the new timeline begins with.
+/// they were committed. The restore keeps them. With them in the archive, the backups reach the point that the new timeline
+/// begins with. They are marked, because a majority that was cut off may have committed others in their place.
 package struct RestoredEntries: Sendable, Hashable {
+    /// The vote in the hard state after them. It says that the archive's entries are committed only up to that commit index.
+    package static let vote = UInt64.max
     /// They are held in memory. An archive that lacks more was failing, and is left as it is.
     static let maxBytes = 64 << 20
 
@@ -22,7 +24,7 @@ package struct RestoredEntries: Sendable, Hashable {
     }
 
     /// The entries from an archive's end to the point. Blocks.
-    /// - Returns: None unless a readable log has both of those, with their terms. Raft then guarantees that it has what was restored.
+    /// - Returns: None unless a readable log has both of those, with their terms. It then has exactly what was restored.
     func read(after end: LogPosition, of clusterID: UInt64, disk: any Disk) -> [RaftEntry] {
         guard String(clusterID, radix: 16) == self.point.timelineID, end.index < self.point.entry else { return [] }
         for log in self.logs {
