@@ -235,7 +235,8 @@ extension StoreOutage {
     package static func cause(
         timeout: Duration = Self.timeout, in files: @escaping @Sendable () throws(BackupError) -> any BackupFiles
     ) async -> String? {
-        let result = await self.probe(timeout: timeout) { () throws(BackupError) in try files().read(".probe", at: 0, count: 1)
+        let result = await self.probe(timeout: timeout) { () throws(BackupError) in
+            try files().read(".probe", at: 0, count: 1)
         }
         guard case .failure(let error) = result, error.code == .unavailable, !Task.isCancelled else { return nil }
         return error.message
