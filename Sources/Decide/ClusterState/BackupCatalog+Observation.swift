@@ -19,7 +19,8 @@ extension BackupCatalog {
             if archive.base.index > 0, !observed.archives.isCurrent {
                 for place in segments.indices where segments[place].clusterID == archive.clusterID && segments[place].last > 0 {
                     segments[place].after = max(segments[place].after, 1)
-                    if archive.base.index > TimelineOrigin.entry { segments[place].origin = nil }
+                    let first = segments[place].origin?.origin?.baseEntry ?? TimelineOrigin.entry
+                    if archive.base.index > first { segments[place].origin = nil }
                     segments[place].seenAt = segments[place].seenAt.filter { $0.key != archive.base.index }
                 }
             }

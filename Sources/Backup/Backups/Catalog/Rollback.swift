@@ -20,7 +20,7 @@ package struct Rollback: Sendable, Hashable {
     package var hasAcceptance = false
     /// Nil unless `restore-host` has made it, from data that no unaccepted rollback precedes.
     package var origin: RestoreOrigin?
-    /// Whether a manifest has that origin. Otherwise only the record of restores shows it.
+    /// Whether a manifest has that origin or, before the first one, the timeline's `origin.json`. Otherwise a snapshot is due.
     package var isOriginRecorded = false
     /// The revisions of the origin's timeline that the restore was meant to keep, and lacks.
     package var lostRevisions: ClosedRange<Int64>?
@@ -75,7 +75,7 @@ extension BackupCatalog {
     ///   - detected: The ID of a rollback that the controller has seen, and that may have no snapshot yet.
     ///   - lineage: Of the cluster after that rollback. It shows the origin until a manifest has that.
     package func lastRollback(detected: String? = nil, lineage: RestoreLineage? = nil) -> Rollback? {
-        let chained = self.timelines.filter(\.isChained)
+        let chained = self.succession
         guard detected != nil || chained.last?.unit.continuesInNextTimeline == true else { return nil }
         let timelines = chained.filter(\.unit.continuesInNextTimeline)
         var starts: [(id: String, place: Int)] = []
@@ -92,10 +92,14 @@ extension BackupCatalog {
         var rollback = Rollback(last.id, at: last.place, in: timelines)
         rollback.abandonedTimelines = starts.filter { $0.place > 0 }.map { timelines[$0.place - 1].clusterID }
         let earlier = Array(timelines[..<last.place])
-        let unaccepted = starts.dropLast().reversed().prefix { !Rollback($0.id, at: $0.place, in: earlier).isAccepted }
-        rollback.candidateTimelines = (unaccepted.reversed() + [last]).filter { $0.place > 0 }.map {
-            timelines[$0.place - 1].clusterID
+        var unaccepted: [Int] = []
+        for (id, place) in starts.dropLast() {
+            var step = Rollback(id, at: place, in: earlier)
+            step.adoptRecord(at: place, in: earlier, after: unaccepted)
+            unaccepted = step.isAccepted ? [] : unaccepted + [place]
         }
+        rollback.candidateTimelines = (unaccepted + [last.place]).filter { $0 > 0 }.map { timelines[$0 - 1].clusterID }
+        rollback.adoptRecord(at: last.place, in: timelines, after: unaccepted)
         guard let lineage, !rollback.isAccepted, rollback.origin == nil,
             rollback.clusterID ?? lineage.clusterID == lineage.clusterID
         else { return rollback }
@@ -105,14 +109,16 @@ extension BackupCatalog {
                 timelines.dropFirst(last.place).first?.mayContinue(previous) != false
             else { return rollback }
         }
-        guard let origin = lineage.origin(among: earlier) else { return rollback }
-        let source = earlier.firstIndex { $0.clusterID == origin.timelineID }
-        // A restore that was to keep every write has not seen a later timeline.
-        if origin.latestRevision != nil, !earlier.isEmpty, source != earlier.count - 1 { return rollback }
-        // Data from after an unaccepted rollback lacks whatever that has lost.
-        if let source, unaccepted.contains(where: { (1..<source + 1).contains($0.place) }) { return rollback }
-        rollback.setOrigin(origin, in: earlier)
+        if let origin = lineage.origin(among: earlier) { rollback.adopt(origin, among: earlier, after: unaccepted) }
         return rollback
+    }
+
+    /// The timelines that have a manifest, and those of an external cluster that are rebuilt from an earlier one; oldest first.
+    package var succession: [Timeline] {
+        self.timelines.reduce(into: []) { earlier, timeline in
+            let parent = timeline.unit == .revisions ? timeline.rebuiltBase?.origin.parent.timelineID : nil
+            if timeline.isChained || earlier.contains(where: { $0.clusterID == parent }) { earlier.append(timeline) }
+        }
     }
 }
 
@@ -129,7 +135,32 @@ extension Rollback {
         self.isOriginRecorded = true
     }
 
-    fileprivate mutating func setOrigin(_ origin: RestoreOrigin, in timelines: [Timeline]) {
+    /// Takes the origin from the `origin.json` of the timeline at `place`, unless the manifests have settled the rollback.
+    fileprivate mutating func adoptRecord(at place: Int, in timelines: [Timeline], after unaccepted: [Int]) {
+        guard !self.isAccepted, self.origin == nil, timelines.indices.contains(place),
+            let record = timelines[place].origin?.record, let external = record.external,
+            // The same cluster has gone back after its restore.
+            timelines[..<place].last?.externalClusterID != external.clusterID
+        else { return }
+        let origin = RestoreOrigin(
+            timelineID: record.parent.timelineID, latestRevision: external.isToEnd ? record.parent.revision : nil)
+        self.adopt(origin, among: Array(timelines[..<place]), after: unaccepted)
+        // Retention removes the record with the start of the WAL archive, so a manifest must get it.
+        self.isOriginRecorded = self.origin != nil && !timelines[place...].contains(where: \.isChained)
+    }
+
+    /// Sets the origin, unless the restore has discarded more than its user can have known.
+    /// - Parameter unaccepted: The places of the rollbacks since the last accepted one.
+    fileprivate mutating func adopt(_ origin: RestoreOrigin, among earlier: [Timeline], after unaccepted: [Int]) {
+        let source = earlier.firstIndex { $0.clusterID == origin.timelineID }
+        // A restore that was to keep every write has not seen a later timeline.
+        if origin.latestRevision != nil, !earlier.isEmpty, source != earlier.count - 1 { return }
+        // Data from after an unaccepted rollback lacks whatever that has lost.
+        if let source, unaccepted.contains(where: { (1..<source + 1).contains($0) }) { return }
+        self.setOrigin(origin, in: earlier)
+    }
+
+    private mutating func setOrigin(_ origin: RestoreOrigin, in timelines: [Timeline]) {
         self.origin = origin
         guard let kept = origin.latestRevision, let source = timelines.first(where: { $0.clusterID == origin.timelineID })
         else { return }
@@ -140,7 +171,9 @@ extension Rollback {
 
 extension Timeline {
     /// The etcd cluster ID, if it is an external cluster's timeline.
-    var externalClusterID: String? { self.manifests.last?.labels.externalClusterID }
+    package var externalClusterID: String? {
+        self.manifests.last?.labels.externalClusterID ?? self.origin?.record.external?.clusterID
+    }
 
     /// Also those of damaged snapshots, in the order of their revisions.
     fileprivate var manifests: [SnapshotManifest] {
@@ -149,7 +182,9 @@ extension Timeline {
 
     /// False if the backups show that more than a gap lies between the two.
     fileprivate func mayContinue(_ earlier: Timeline) -> Bool {
-        guard let first = self.manifests.first, let last = earlier.manifests.last else { return true }
+        guard let first = self.manifests.first, let last = earlier.manifests.last else {
+            return self.externalClusterID == earlier.externalClusterID
+        }
         // The revisions of a member whose data differed say nothing about the cluster's.
         if first.labels.divergences.contains(where: { $0.timelineID == earlier.clusterID }) {
             return first.labels.externalClusterID == last.labels.externalClusterID

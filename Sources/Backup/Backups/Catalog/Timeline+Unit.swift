@@ -11,7 +11,14 @@ extension Timeline {
         package var continuesInNextTimeline: Bool { self == .revisions }
     }
 
-    package var unit: Unit { (self.snapshots.first ?? self.unusableSnapshots.first)?.labels.unit ?? .raftEntries }
+    package var unit: Unit {
+        (self.snapshots.first ?? self.unusableSnapshots.first)?.labels.unit ?? self.origin?.record.unit ?? .raftEntries
+    }
+}
+
+extension TimelineOrigin {
+    /// The unit of the timeline that it begins.
+    package var unit: Timeline.Unit { self.external == nil ? .raftEntries : .revisions }
 }
 
 extension SnapshotLabels {
@@ -20,6 +27,6 @@ extension SnapshotLabels {
 }
 
 extension RecoveryPath {
-    /// The unit of the path's timeline. A timeline of revisions always begins with a snapshot.
-    package var unit: Timeline.Unit { self.snapshot?.labels.unit ?? .raftEntries }
+    /// The unit of the path's timeline. A timeline of revisions always begins with a snapshot or a rebuilt base.
+    package var unit: Timeline.Unit { self.snapshot?.labels.unit ?? self.rebuiltBase?.origin.unit ?? .raftEntries }
 }

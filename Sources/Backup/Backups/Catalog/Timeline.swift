@@ -71,7 +71,8 @@ package struct Timeline: Sendable, Hashable {
     private let seenAt: [UInt64: Timestamp]
     /// The record of the restore that began it, and the path of that; nil if there is none.
     var origin: (record: TimelineOrigin, file: String)? {
-        self.segments.prefix { $0.after <= TimelineOrigin.entry }.lazy
+        let first = max(TimelineOrigin.entry, self.segments.first?.after ?? 0)
+        return self.segments.prefix { $0.after <= first }.lazy
             .compactMap { segment in segment.origin?.origin.map { ($0, "\(segment.directory)/\(StoredOrigin.fileName)") } }
             .first
     }
@@ -114,6 +115,7 @@ package struct Timeline: Sendable, Hashable {
 
     /// An upper bound of the revisions in its backups: each entry makes at most one.
     package var highestRevision: Int64 {
+        guard self.unit == .raftEntries else { return Int64(clamping: self.lastKnownEntry) }
         let newest = self.allSnapshots.max { $0.lastEntry < $1.lastEntry }
         let entries = Int64(clamping: self.lastKnownEntry - (newest?.lastEntry ?? 0))
         let (sum, overflow) = (newest?.contents.reached ?? self.origin?.record.startRevision ?? 1).addingReportingOverflow(
@@ -238,7 +240,7 @@ package struct Timeline: Sendable, Hashable {
         return ranges.map { range in
             var range = range
             range.snapshots = self.snapshots.filter { (range.after...range.last).contains($0.lastEntry) }
-            range.continuesRebuiltBase = self.rebuiltBase != nil && range.after == TimelineOrigin.entry
+            range.continuesRebuiltBase = range.after == self.rebuiltBase?.origin.baseEntry
             range.times = TrustedTimes(self.runs(of: range, copies: copies, overlap))
             let bases = range.snapshots.map { range.times.time(of: $0.lastEntry, recorded: self.recordedTime(of: $0)) }
             if let start = range.needsNoSnapshot ? range.times.periods.first?.first.time : bases.min() {

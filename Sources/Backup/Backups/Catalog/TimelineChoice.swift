@@ -32,10 +32,11 @@ package struct TimelineChoice {
         case .revision(let revision):
             let entry = UInt64(clamping: revision)
             let reaching = self.catalog.timelines.filter { timeline in
-                timeline.snapshots.first.map { $0.contents.compactRevision <= revision } == true
-                    && entry <= timeline.lastKnownEntry
+                let first = timeline.rebuiltBase?.origin.startRevision ?? timeline.snapshots.first?.contents.compactRevision
+                return first.map { $0 <= revision } == true && entry <= timeline.lastKnownEntry
             }
-            let covering = reaching.filter { $0.snapshots.contains { $0.lastEntry <= entry } }.map(\.clusterID)
+            let covering = reaching.filter { $0.rebuiltBase != nil || $0.snapshots.contains { $0.lastEntry <= entry } }
+                .map(\.clusterID)
             // In the stores of earlier versions, which recorded no rollbacks, a revision still means the newest timeline.
             if covering.count > 1, rollback.isRecorded, !rollback.isAccepted,
                 covering.contains(where: rollback.earlierTimelines.contains)
@@ -56,7 +57,7 @@ package struct TimelineChoice {
     }
 
     private func withNewest(_ ids: [String]) -> [String] {
-        let later = self.catalog.timelines.last { $0.allSnapshots.contains(where: \.hasManifest) }
+        let later = self.catalog.succession.last
         return ids + (later.map { [$0.clusterID] } ?? [])
     }
 

@@ -34,6 +34,10 @@ package struct RecordedRestore: Sendable, Hashable {
     /// In ``parameters`` if it has restored all that the backups in sight had of a cluster that no longer served.
     package static let endOfBackups = "endOfBackups"
 
+    /// In ``parameters`` if the data is a point of a timeline: that timeline's ID, and the ``RestoredPoint/digest``.
+    package static let parentTimeline = "parentTimeline"
+    package static let digest = "digest"
+
     package var isUndo: Bool { self.target == Self.undoTarget }
 
     /// Whether `restore-host` has made it. Otherwise a controller has only found another cluster at its endpoints.
@@ -48,6 +52,23 @@ package struct RecordedRestore: Sendable, Hashable {
 }
 
 extension RecordedRestore {
+    /// The record with which a timeline of the restored cluster can begin; nil unless the data is a point of a timeline.
+    package func origin(ofTimeline id: String) -> TimelineOrigin? {
+        let values = self.parameters
+        let member = self.members.prefix { $0 != "," }.split(separator: "=", maxSplits: 1).map(String.init)
+        guard let parent = values[Self.parentTimeline], let digest = values[Self.digest], let token = values["token"],
+            let revision = values["revision"].flatMap({ Int64($0) }), let bump = values["bump"].flatMap({ Int64($0) }),
+            revision > 0, bump >= 0, bump < .max / 2 - revision, member.count == 2
+        else { return nil }
+        let point = RestoredPoint(timelineID: parent, entry: UInt64(revision), term: 0, revision: revision, digest: digest)
+        var origin = TimelineOrigin(
+            timelineID: id, parent: point, member: member[0], peerURL: member[1], token: token, startRevision: revision + bump)
+        // A member's own data is used only to keep its last writes.
+        let isToEnd = values["snapshot"] == nil || values[Self.endOfBackups] != nil
+        origin.external = TimelineOrigin.External(clusterID: self.clusterID, isToEnd: isToEnd)
+        return origin
+    }
+
     init?(_ node: Node) {
         guard let id = node["clusterID"]?.string, UInt64(id, radix: 16) != nil else { return nil }
         self.init(clusterID: id, replacedClusterID: node["replacedClusterID"]?.string, host: node["host"]?.string ?? "")

@@ -25,7 +25,8 @@ struct RebuiltDatabase {
         let identity = ClusterIdentity(
             NewCluster(
                 name: origin.member, members: [.init(name: origin.member, peerURLs: [origin.peerURL])], token: origin.token))
-        guard String(identity.clusterID, radix: 16) == origin.timelineID else {
+        // An external cluster's revisions do not depend on its members.
+        guard origin.external != nil || String(identity.clusterID, radix: 16) == origin.timelineID else {
             throw base.refusal("its first member would not give it that ID")
         }
         var parent = ChosenBackups(path: base.parent)
@@ -42,9 +43,7 @@ struct RebuiltDatabase {
             disk: disk, progress: progress)
         try part.evidence.checkCluster(parentInput, hasCatalogedSnapshot: base.parent.hasDatabase)
         let built = try StateBuilder.build(.latest, from: part)
-        let found = try RestoredPoint(
-            of: built.writer.database, timelineID: base.parent.clusterID, hashKV: built.report.hashKV, disk: disk)
-        if let difference = found.difference(from: origin.parent) { throw base.refusal(difference) }
+        if let difference = try Self.difference(of: built, from: origin, context, disk) { throw base.refusal(difference) }
         let writer = NewClusterWriter(
             identity: identity, bumpedRevision: origin.startRevision > origin.parent.revision ? origin.startRevision : nil,
             marksCompacted: true, release: origin.storageVersion.flatMap { EtcdLevel(validating: $0) })
@@ -52,6 +51,22 @@ struct RebuiltDatabase {
         self.summary = try DatabaseSummary.open(built.writer.database, disk: disk)
         self.base = base
         self.report = built.report
+    }
+
+    /// A clause without a full stop; nil if the replay of the parent is what was restored.
+    private static func difference(
+        of built: BuiltState, from origin: TimelineOrigin, _ context: ReadContext, _ disk: any Disk
+    ) throws(RecoveryError) -> String? {
+        let (path, point, report) = (built.writer.database, origin.parent, built.report)
+        guard origin.external != nil else {
+            return try RestoredPoint(of: path, timelineID: point.timelineID, hashKV: report.hashKV, disk: disk)
+                .difference(from: point)
+        }
+        guard report.revision == point.revision else {
+            return "they end at revision \(report.revision), and not \(point.revision)"
+        }
+        let digest = try LiveKeys.digest(of: path, disk: disk, cancellation: context.cancellation)
+        return digest == point.digest ? nil : "at revision \(point.revision) they have other keys or values than were restored"
     }
 
     private static func directory(beside scratch: String) -> String { "\(RecoverySource.withoutTrailingSlash(scratch)).origin" }
@@ -68,8 +83,7 @@ struct RebuiltDatabase {
         guard isUsed else { return }
         let origin = self.base.origin
         report.parts[0].what =
-            "the restore of revision \(origin.parent.revision), which began cluster \(origin.timelineID) at revision "
-            + "\(origin.startRevision)"
+            "the restore of revision \(origin.parent.revision), which began \(origin.subject) at revision \(origin.startRevision)"
         report.parts.insert(contentsOf: self.report.parts, at: 0)
     }
 }
@@ -79,7 +93,7 @@ extension RebuiltBase {
         let (id, parent) = (self.origin.timelineID, self.origin.parent.timelineID)
         return RecoveryError(
             .unreachable, self.file,
-            "the data that cluster \(id) began with cannot be rebuilt from the backups of \(parent): \(cause). Restore a "
+            "the data that \(self.origin.subject) began with cannot be rebuilt from the backups of \(parent): \(cause). Restore a "
                 + "snapshot of \(id), or a member's data. To lose what was written to it, add --timeline \(parent) (in a spec: "
                 + "timeline)")
     }
@@ -113,6 +127,8 @@ extension RestoredPoint {
 }
 
 extension TimelineOrigin {
+    fileprivate var subject: String { "\(self.external == nil ? "cluster" : "timeline") \(self.timelineID)" }
+
     /// Records what ``InPlaceRestore/become(_:startingAt:release:rootPassword:)`` does with these arguments.
     package init(_ cluster: NewCluster, from parent: RestoredPoint, startRevision: Int64, release: EtcdLevel?) {
         precondition(cluster.members.count == 1 && cluster.members[0].peerURLs.count == 1, "the record has one peer URL")

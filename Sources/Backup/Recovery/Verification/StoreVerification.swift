@@ -84,6 +84,11 @@ package struct StoreVerification: Sendable {
             }
             do throws(RecoveryError) {
                 let result = try Self.replay(path, scratch, reader)
+                // The rows of a rebuilt base are checked with its digest. Its history need not be the members'.
+                if path.rebuiltBase != nil, let snapshot = range.snapshots.first {
+                    path = timeline.path(from: snapshot)
+                    path.segments = range.segments.filter { $0.last >= snapshot.lastEntry }
+                }
                 if timeline.unit == .revisions, let hash = range.snapshots.last?.labels.memberHash,
                     let mismatch = try ArchiveHashCheck.mismatch(along: path, with: hash, scratch, reader)
                 {

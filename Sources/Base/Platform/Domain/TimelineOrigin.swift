@@ -30,7 +30,8 @@ package struct RestoredPoint: Sendable, Hashable, Codable {
     package var entry: UInt64
     package var term: UInt64
     package var revision: Int64
-    /// Hexadecimal SHA-256 of the revisions, leases, users, roles and alarms.
+    /// Hexadecimal SHA-256 of the revisions, leases, users, roles and alarms. For an external cluster, a checksum of
+    /// the current keys: the rest depends on the snapshot that is replayed onto, and its revisions depend on none of it.
     package var digest: String
     /// HashKV of the keys; nil if the restore did not read them, as when it took the warm replica.
     package var hashKV: UInt32?
@@ -50,10 +51,23 @@ package struct RestoredPoint: Sendable, Hashable, Codable {
 /// That state can be made again wherever the point can be restored, so the timeline's WAL archive is of use before its first
 /// snapshot. The record does not claim that any store has the point. It has no keys, values or credentials.
 package struct TimelineOrigin: Sendable, Hashable {
-    /// The entry that the first state ends with. It adds the only member.
+    /// What the record of an external cluster's timeline has besides. Its entries are revisions.
+    package struct External: Sendable, Hashable {
+        /// The new etcd cluster ID, hexadecimal.
+        package var clusterID: String
+        /// Whether the restore was meant to keep every write.
+        package var isToEnd: Bool
+
+        package init(clusterID: String, isToEnd: Bool) {
+            self.clusterID = clusterID
+            self.isToEnd = isToEnd
+        }
+    }
+
+    /// The Raft entry that the first state ends with. It adds the only member.
     package static let entry: UInt64 = 1
 
-    /// The new etcd cluster ID, hexadecimal.
+    /// The new etcd cluster ID, or the ID that an external cluster's controller has chosen; hexadecimal.
     package var timelineID: String
     package var parent: RestoredPoint
     /// The first member, and the token that its ID was derived from.
@@ -66,6 +80,10 @@ package struct TimelineOrigin: Sendable, Hashable {
     package var storageVersion: String?
     /// The version that the first member reported, such as `3.5.30`, by whose rules the WAL is replayed.
     package var etcdVersion: String?
+    package var external: External?
+
+    /// The entry that the timeline's WAL archive continues.
+    package var baseEntry: UInt64 { self.external == nil ? Self.entry : UInt64(clamping: self.startRevision) }
 
     package init(
         timelineID: String, parent: RestoredPoint, member: String, peerURL: String, token: String, startRevision: Int64
@@ -91,6 +109,9 @@ package struct TimelineOrigin: Sendable, Hashable {
         ]
         if let storageVersion { fields["storageVersion"] = .string(storageVersion) }
         if let etcdVersion { fields["etcdVersion"] = .string(etcdVersion) }
+        if let external {
+            fields["external"] = .mapping(["clusterID": .string(external.clusterID), "toEnd": .bool(external.isToEnd)])
+        }
         return fields
     }
 
@@ -110,5 +131,8 @@ package struct TimelineOrigin: Sendable, Hashable {
         self.init(timelineID: id, parent: point, member: member, peerURL: peerURL, token: token, startRevision: start)
         self.storageVersion = node["storageVersion"]?.string
         self.etcdVersion = node["etcdVersion"]?.string
+        guard let external = node["external"] else { return }
+        guard let clusterID = external["clusterID"]?.string, let isToEnd = external["toEnd"]?.bool else { return nil }
+        self.external = External(clusterID: clusterID, isToEnd: isToEnd)
     }
 }

@@ -13,6 +13,28 @@ package enum LiveKeys {
         in path: String, disk: any Disk, cancellation: Cancellation? = nil, keyLimit: Int? = nil,
         _ body: (_ key: [UInt8], _ value: [UInt8]) -> Void
     ) throws(RecoveryError) {
+        try self.forEachRow(in: path, disk, cancellation, keyLimit) { row, entry, file throws(BoltError) in
+            body(Array(row.key), try Self.value(of: entry, in: file))
+        }
+    }
+
+    /// The ``RestoredPoint/digest`` of an external cluster: the number of keys, and the sum of their rows' checksums. A row has
+    /// the key, value, revisions, version and lease. Compactions and a revision bump do not change the result. Blocks.
+    package static func digest(
+        of path: String, disk: any Disk, cancellation: Cancellation? = nil
+    ) throws(RecoveryError) -> String {
+        var (count, sum): (Int, UInt64) = (0, 0)
+        try self.forEachRow(in: path, disk, cancellation, nil) { _, entry, _ in
+            count += 1
+            sum &+= UInt64(CRC32C.checksum(Array(entry.value)))
+        }
+        return "\(count)-\(hexadecimal(sum))"
+    }
+
+    private static func forEachRow(
+        in path: String, _ disk: any Disk, _ cancellation: Cancellation?, _ keyLimit: Int?,
+        _ body: (KeyRow, BoltEntry, _ file: String) throws(BoltError) -> Void
+    ) throws(RecoveryError) {
         let file = try DatabaseSummary.open(path, disk: disk).file
         func scan(_ visit: (KeyRow, UInt64, BoltEntry) throws(BoltError) -> Void) throws(RecoveryError) {
             try file.read(on: disk) { database throws(BoltError) in
@@ -34,7 +56,7 @@ package enum LiveKeys {
             for bit in bits..<table.partBits { rounds.append((part | 1 << UInt64(bit), bit + 1)) }
             try scan { row, hash, entry throws(BoltError) in
                 guard !row.revision.isTombstone, table.latest(hash) == row.latest else { return }
-                body(Array(row.key), try Self.value(of: entry, in: file.path))
+                try body(row, entry, file.path)
             }
         }
     }
