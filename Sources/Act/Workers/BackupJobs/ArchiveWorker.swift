@@ -60,7 +60,8 @@ package struct ArchiveWorker: Sendable {
         source.spoolLimit = spec.spoolLimit
         source.quota = self.quota?.account(for: .spool, in: paths.spool, of: cluster.metadata.namespace)
         source.newestSnapshotEntry = newest?.lastEntry
-        source.origin = RestoredTimeline(cluster, observed)?.origin(for: listing)
+        let restored = RestoredTimeline(cluster, observed)
+        source.origin = restored?.origin(for: listing)
         source.damagedSegments = cluster.status.backup.verification?.damagedSegmentPaths ?? []
         if case .readWAL(let wal, let isUrgent) = work {
             source.isUrgent = isUrgent
@@ -74,6 +75,7 @@ package struct ArchiveWorker: Sendable {
             source.watched = WatchedCluster(
                 clusterID: clusterID, timelineID: timelineID, snapshotHash: newest?.labels.memberHash)
             source.watched?.continuesArchive = continuesArchive
+            source.watched?.startRevision = restored?.startRevision
         }
         return await self.archiver.follow(key, source, self.members.connector)
     }

@@ -8,17 +8,42 @@ internal import Runtimes
 struct RestoredTimeline: Sendable {
     private let cluster: EtcdCluster
     private let origin: TimelineOrigin
+    /// The IDs of the timelines that the data is from.
+    private var sources: [String?]
 
-    /// Nil unless the member that was restored still has the record.
+    /// Nil unless the member that was restored still has the record, or `restore-host` has recorded one.
     init?(_ cluster: EtcdCluster, _ observed: ObservedCluster) {
         let current = cluster.status.currentTimeline
-        guard var origin = observed.processes.compactMap(\.origin?.origin).first(where: { $0.timelineID == current }) else {
-            return nil
-        }
+        let own = observed.processes.compactMap(\.origin?.origin).first { $0.timelineID == current }
+        guard var origin = own ?? Self.recordedOrigin(cluster.status, observed) else { return nil }
         origin.etcdVersion = cluster.status.members.first { $0.name == origin.member && !$0.version.isEmpty }?.version
         self.cluster = cluster
         self.origin = origin
+        self.sources = [cluster.status.lastRestore?.sourceClusterID, origin.parent.timelineID]
+        guard origin.external != nil else { return }
+        // The parent may have no snapshot either.
+        let records = observed.archives.segments.compactMap(\.origin?.origin)
+        while let id = records.first(where: { $0.timelineID == self.sources.last })?.parent.timelineID,
+            !self.sources.contains(id)
+        {
+            self.sources.append(id)
+        }
     }
+
+    /// The origin of an external cluster that `restore-host` has made, unless an earlier timeline has a snapshot of it.
+    private static func recordedOrigin(_ status: EtcdClusterStatus, _ observed: ObservedCluster) -> TimelineOrigin? {
+        guard let timeline = status.timelineID, let restore = observed.external?.election?.lease?.lineage?.restores.first,
+            restore.clusterID == status.clusterID,
+            // The record must not settle a rollback that an earlier timeline has made.
+            status.rollbackID ?? timeline == timeline,
+            observed.snapshots?.snapshots.contains(where: {
+                $0.labels.externalClusterID == restore.clusterID && $0.labels.clusterID != timeline
+            }) != true
+        else { return nil }
+        return restore.origin(ofTimeline: timeline)
+    }
+
+    var startRevision: Int64 { self.origin.startRevision }
 
     /// The record for a store; nil if that has a snapshot of the timeline, or none of those that the cluster was restored from.
     ///
@@ -28,10 +53,9 @@ struct RestoredTimeline: Sendable {
         guard let listing, !listing.snapshots.contains(where: { $0.labels.clusterID == self.origin.timelineID }) else {
             return nil
         }
-        let (name, source) = (self.cluster.metadata.name, self.cluster.status.lastRestore?.sourceClusterID)
         let own = listing.snapshots + SnapshotLineage(self.cluster, self.cluster.status, listing).predecessors
         let continues = own.map(\.labels).contains {
-            $0.cluster == name && [source, self.origin.parent.timelineID].contains($0.clusterID)
+            $0.cluster == self.cluster.metadata.name && self.sources.contains($0.clusterID)
         }
         return continues ? self.origin : nil
     }

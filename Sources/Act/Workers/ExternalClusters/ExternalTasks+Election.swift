@@ -16,6 +16,8 @@ struct ElectionState: Sendable {
     var reportedClusterID: String?
     /// Of the store's current cluster, as the last step that succeeded has left it.
     var lineage: RestoreLineage?
+    /// The ID of the status's cluster when a step last saw that with a quorum, even if the step failed.
+    var steppedClusterID: String?
 }
 
 extension ExternalTasks {
@@ -57,6 +59,7 @@ extension ExternalTasks {
             return WriterRole(election: .pending)
         }
         var role = WriterRole()
+        role.steppedClusterID = state.steppedClusterID
         if let failure = state.failure, failure.count >= Self.reportedFailures { role.failure = failure.message }
         switch state.election.outcome(seeing: fingerprint) {
         case nil: break
@@ -93,6 +96,7 @@ extension ExternalTasks {
 
     private func step(_ before: ElectionState, _ candidate: WriterElection.Candidate) -> ElectionState {
         var state = before
+        if candidate.lease.position != nil { state.steppedClusterID = candidate.lease.clusterID }
         do throws(BackupError) {
             let files = try self.stores.files(of: state.store)
             if let cluster = candidate.cluster, candidate.lease.access == .quorum, cluster.clusterID != state.reportedClusterID

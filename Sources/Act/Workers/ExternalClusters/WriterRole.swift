@@ -9,6 +9,8 @@ package struct WriterRole: Sendable {
     /// Why the lease keeps failing to be read or written.
     package internal(set) var failure: String?
     var continuity = WriterElection.Continuity.unknown
+    /// See ``ElectionState/steppedClusterID``.
+    var steppedClusterID: String?
 
     /// Whether the cluster is known to continue the previous writer's archive.
     package var continuesArchive: Bool { self.continuity == .confirmed }
@@ -20,6 +22,14 @@ package struct WriterRole: Sendable {
     }
 
     package func mayArchive(_ cluster: EtcdCluster) -> Bool { !self.isInherited(by: cluster) && self.continuity != .pending }
+
+    /// Whether a rollback has just begun a timeline, and the election has yet to show the restore that made it. That decides
+    /// at which revision the archive begins.
+    package func awaitsLineage(of cluster: EtcdCluster) -> Bool {
+        let status = cluster.status
+        return status.rollbackID != nil && status.rollbackID == status.timelineID
+            && status.backup.lastSnapshot?.clusterID != status.timelineID && self.steppedClusterID != status.clusterID
+    }
 
     /// The cluster with the writer that its next status will have.
     package func applied(to stored: EtcdCluster) -> EtcdCluster {

@@ -487,11 +487,12 @@ extension LogArchiver {
         return RevisionTail(revision: Int64(clamping: archive.position.index), event: event)
     }
 
-    /// Archives revisions, or begins the timeline's archive at the cluster's current revision.
+    /// Archives revisions, or begins the timeline's archive at the batch's start or the cluster's current revision.
     /// - Returns: Nil if the archive has changed since the batch was requested. Delayed revisions must be read again.
     func append(_ batch: RevisionBatch, now: Timestamp) throws -> Progress? {
         guard try self.resume(timeline: batch.timelineID, now: now) == batch.tail else { return nil }
-        let archive = try self.archive ?? self.beginRevisions(of: batch.timelineID, after: batch.commit.index, now)
+        let base = batch.start.map { UInt64(clamping: $0) } ?? batch.commit.index
+        let archive = try self.archive ?? self.beginRevisions(of: batch.timelineID, after: base, now)
         self.archive = archive
         var progress = try self.append(
             batch.records.map(\.entry), to: archive, batch.commit, laterCommit: batch.laterCommit, now)

@@ -5,14 +5,16 @@ internal import Platform
 ///
 /// - Reading: the last read succeeded.
 /// - Unreadable: reads fail. That is tolerated for the allowed lag, which an election does not exceed.
-/// - Ended: the cluster does not continue the timeline. Nothing is read until ``beginTimeline()``.
+/// - Ended: the cluster does not continue the timeline. Nothing is read until ``beginTimeline(_:after:)``.
 struct ExternalReadState {
     var reader = RevisionReader()
     private var unreadableSince: Timestamp?
     private(set) var timelineEnd: TimelineEnd?
 
-    mutating func beginTimeline() {
+    mutating func beginTimeline(_ next: WatchedCluster?, after previous: WatchedCluster?) {
         self.reader = RevisionReader()
+        // Whatever has ended the last timeline would end each further one that read the same revisions, before its snapshot.
+        self.reader.readsFromStart = previous == nil || previous?.clusterID != next?.clusterID
         self.timelineEnd = nil
     }
 

@@ -93,7 +93,9 @@ actor LogArchiveFollower {
     }
 
     func redirect(to source: LogArchives.Source) -> ArchiveObservation? {
-        if source.watched?.timelineID != self.source.watched?.timelineID { self.external.beginTimeline() }
+        if source.watched?.timelineID != self.source.watched?.timelineID {
+            self.external.beginTimeline(source.watched, after: self.source.watched)
+        }
         if source.origin != self.source.origin { self.uploadDue.signal() }
         self.source = source
         return self.publish()

@@ -10,6 +10,8 @@ package struct WatchedCluster: Sendable, Hashable {
     package var snapshotHash: MemberHash?
     /// Whether the cluster is known to continue an archive whose last revision this host cannot read.
     package var continuesArchive = false
+    /// The revision that a restore has started the cluster at. A new archive begins there, if the cluster still has what follows.
+    package var startRevision: Int64?
 
     package init(clusterID: UInt64, timelineID: UInt64, snapshotHash: MemberHash? = nil) {
         self.clusterID = clusterID
@@ -30,6 +32,8 @@ struct RevisionBatch: Sendable {
     var timelineID: UInt64
     /// Nil if the timeline had no archive.
     var tail: RevisionTail?
+    /// The revision before the records, if they begin an archive. Otherwise a new archive begins at `commit`.
+    var start: Int64?
     var records: [RevisionRecord] = []
     /// The revision of a linearizable read, and when that was sent.
     var commit: LogArchiver.Commit
@@ -57,6 +61,8 @@ struct RevisionReader: Sendable {
     private var ttls: [Int64: Int64] = [:]
     /// The compaction that was last found, and the cluster's revision just afterwards.
     private var compaction: (revision: Int64, seenAt: Int64) = (0, 0)
+    /// Whether ``WatchedCluster/startRevision`` counts.
+    var readsFromStart = true
     /// Nil until a member has responded.
     private(set) var sources: ArchiveSources?
 
@@ -79,6 +85,7 @@ struct RevisionReader: Sendable {
             WatchedMember(cluster: cluster, connection: connect(endpoint, timeout), timeout: timeout, clock: clock)
         }
         do {
+            if tail == nil, let batch = try await self.readFromStart(of: member(at: endpoint)) { return self.accept(batch) }
             return self.accept(try await self.read(from: member(at: endpoint), after: tail))
         } catch let end as TimelineEnd where end.isRollback {
             // If another member has the archived history, the members differ, and only their comparison shows which is right.
@@ -97,6 +104,19 @@ struct RevisionReader: Sendable {
                 error.code == .permissionDenied
                 ? ". The user in spec.external must be able to read all keys: grant it the root role" : ""
             throw ArchiveError("new revisions cannot be read from \(endpoint): \(error)\(remedy)")
+        }
+    }
+
+    /// Nil unless the cluster was restored, and the revisions since can be read.
+    private mutating func readFromStart(of member: WatchedMember) async throws -> RevisionBatch? {
+        guard self.readsFromStart, let start = member.cluster.startRevision else { return nil }
+        do {
+            var batch = try await self.read(from: member, after: RevisionTail(revision: start))
+            batch.tail = nil
+            batch.start = start
+            return batch
+        } catch is TimelineEnd {
+            return nil
         }
     }
 

@@ -159,6 +159,10 @@ extension LiveSupervisor {
         // The copies read the archive's spool, and a standby's replica what the sites' round has listed.
         var observed = observation
         var archive = role?.mayArchive(cluster) == false ? .stop : work.archive
+        if let role {
+            observed.external?.election = role.election
+            if archive.hasSource, role.awaitsLineage(of: cluster) { archive = .keep }
+        }
         if archive.hasSource, paths.snapshotOwner.claimsStore, !self.state.withLock({ $0.hasClaimedStore }) {
             // The store would refuse its writes. The next turn claims that, and then starts the archiver before it decides.
             archive = .keep
