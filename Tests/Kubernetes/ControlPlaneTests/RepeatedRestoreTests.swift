@@ -66,7 +66,7 @@ struct RepeatedRestoreTests {
         // The model's latest revision and its bump are the time.
         if hasWrites { model.now = model.now + .seconds(2000) }
         try model.restore { $0.members = ["cp-1"] }
-        #expect(model.data != id && model.lastBuild?.readsOwnData == hasWrites && model.lastBuild?.continuesBackups == false)
+        #expect(model.data != id && model.lastBuild?.readsOwnData == hasWrites && model.lastBuild?.ownTimeline == nil)
         #expect(model.output.contains("this member's data was rolled back") == hasWrites)
     }
 

@@ -162,7 +162,7 @@ extension HostRestore {
         {
             var own = request
             own.ownData = member
-            own.continuesBackups = self.source.timeline(of: id) != nil
+            own.ownTimeline = self.source.timeline(of: id)
             do {
                 let data = try self.source.build(own)
                 if data.revision >= backedUp { return data }

@@ -43,7 +43,7 @@ package protocol HostRestoreSource {
     func hostFiles(at time: Timestamp?, where isAcceptable: (HostFiles) -> Bool) throws -> HostFiles?
     /// The last revision of the backups, if this member of that cluster may continue them.
     func lastRevision(continuedBy member: String, of clusterID: String) -> Int64?
-    /// The last timeline of the cluster with this etcd cluster ID.
+    /// The last timeline of the cluster with this etcd cluster ID that has a snapshot or a rebuilt base.
     func timeline(of clusterID: String) -> String?
     /// Whether the backups have nothing later than this revision of a timeline.
     func endsAt(_ revision: Int64, of timeline: String) -> Bool
@@ -138,8 +138,8 @@ package struct MemberBuild: Sendable {
     package var mayUseReplica = true
     /// The `member` directory to read a copy of, instead of the backups. Its cluster must have no quorum.
     package var ownData: String?
-    /// Whether the backups are of the same cluster as ``ownData``, so that their revisions can be compared.
-    package var continuesBackups = false
+    /// The last timeline of the cluster that ``ownData`` is of; nil if the backups have none.
+    package var ownTimeline: String?
 
     package var readsOwnData: Bool { self.ownData != nil }
 }
@@ -156,6 +156,10 @@ package struct RestoredMember: Sendable {
     /// Both nil if it was built from the member's own data.
     package var snapshot: String?
     package var timeline: String?
+    /// Whether the snapshot is an earlier timeline's, from which this one's first state was rebuilt.
+    package var isRebuilt = false
+    /// The point of a timeline that the data is, whether or not the store has it; nil if that is not known, and in a preview.
+    package var point: RestoredPoint?
     package var isFromReplica = false
     /// The lines that describe the recovery point and the sources.
     package var summary: [String] = []

@@ -105,6 +105,8 @@ extension HostRestoreOptions.Selection {
         values["snapshot"] = data.snapshot
         values["timeline"] = data.timeline ?? self.recovery.timeline
         values["token"] = self.token
+        values[RecordedRestore.parentTimeline] = data.point?.timelineID
+        values[RecordedRestore.digest] = data.point?.digest
         return values
     }
 
@@ -112,7 +114,8 @@ extension HostRestoreOptions.Selection {
     func flags(for data: RestoredMember) -> [String] {
         // A member's own data has no snapshot, and does not change while it has no quorum.
         guard let snapshot = data.snapshot else { return self.recovery.flags }
-        return ["--snapshot", snapshot, "--to-revision", "\(data.revision)"] + self.recovery.withoutTimeline.flags
+        return ["--snapshot", snapshot, "--to-revision", "\(data.revision)"]
+            + optionalFlag("--timeline", data.isRebuilt ? data.timeline : nil) + self.recovery.withoutTimeline.flags
     }
 }
 

@@ -62,6 +62,12 @@ package struct StoredControlPlane: HostRestoreSource {
         }
         // Another base could give the same keys with other leases, and so another cluster ID.
         let id = source.snapshots[place].labels.clusterID
+        if let timeline = selection.recovery.timeline, timeline != id {
+            var earlier = source
+            earlier.snapshots.removeSubrange((place + 1)...)
+            let path = CatalogReader(earlier, disk: access.disk).catalog[timeline]?.path(from: nil)
+            if path?.firstSnapshot?.name == pinned { return (earlier, timeline) }
+        }
         source.snapshots =
             Array(source.snapshots[...place]) + source.snapshots[(place + 1)...].filter { $0.labels.clusterID != id }
         return (source, id)
@@ -70,7 +76,7 @@ package struct StoredControlPlane: HostRestoreSource {
     /// Whether a later snapshot than the selected one precedes the target. A replica has that one's users and leases.
     private func skipsSnapshot(_ selection: HostRestoreOptions.Selection) -> Bool {
         guard let place = self.listed.snapshots.firstIndex(where: { $0.name == selection.snapshot }) else { return false }
-        let timeline = self.listed.snapshots[place].labels.clusterID
+        let timeline = selection.recovery.timeline ?? self.listed.snapshots[place].labels.clusterID
         return self.listed.snapshots[(place + 1)...].contains { later in
             guard case .revision(let revision) = selection.target else { return later.labels.clusterID == timeline }
             return later.labels.clusterID == timeline && later.contents.reached <= revision
@@ -134,19 +140,27 @@ package struct StoredControlPlane: HostRestoreSource {
         let report = try Output.standard().run { progress throws(RecoveryError) in
             try Recovery.Restore.run(request, context: context, disk: access.disk, progress: progress)
         }
-        isBuilt = true
         var data = RestoredMember(scratch: scratch, clusterID: report.clusterID, revision: report.revision)
         data.bump = report.bump
         data.isFromReplica = report.usesBuiltDatabase
         data.writtenBy = report.writtenBy
         data.snapshot = label ?? report.snapshot?.name
-        data.timeline = readsStore ? report.snapshot?.labels.clusterID : nil
+        data.timeline = readsStore && report.snapshot != nil ? report.clusterOfBackups : nil
+        data.isRebuilt = data.timeline != nil && data.timeline != report.snapshot?.labels.clusterID
+        if build.isStaged, report.salvage == nil, let parent = build.ownTimeline ?? data.timeline {
+            let directory = data.dataDirectory
+            let digest = try Output.standard().run { _ throws(RecoveryError) in try LiveKeys.digest(of: directory, disk: disk) }
+            data.point = RestoredPoint(
+                timelineID: parent, entry: UInt64(clamping: report.revision), term: 0, revision: report.revision, digest: digest
+            )
+        }
         data.summary = Self.describe(report, of: build)
+        isBuilt = true
         return data
     }
 
     private static func describe(_ report: RestoreReport, of build: MemberBuild) -> [String] {
-        let own = ["this member's own data" + (build.continuesBackups ? ", which has all that the backups have" : "")]
+        let own = ["this member's own data" + (build.ownTimeline != nil ? ", which has all that the backups have" : "")]
         let replica = report.usesBuiltDatabase ? ["this host's warm replica, so no snapshot was read"] : []
         let fields = [
             ("Lost", ["any writes after revision \(report.revision)"] + report.omitted),
@@ -169,20 +183,22 @@ package struct StoredControlPlane: HostRestoreSource {
 
     package func lastRevision(continuedBy member: String, of clusterID: String) -> Int64? {
         let catalog = CatalogReader(self.listed, disk: self.access.disk).catalog
-        guard let labels = self.listed.snapshots.last?.labels, labels.externalClusterID == clusterID,
-            self.chosenTimeline.map({ $0 == labels.clusterID }) ?? (catalog.lastRollback()?.isAccepted != false),
-            !self.listed.snapshots.divergences.contains(where: { $0.member == member && $0.timelineID == labels.clusterID })
+        guard let last = catalog.succession.last, last.externalClusterID == clusterID,
+            self.chosenTimeline.map({ $0 == last.clusterID }) ?? (catalog.lastRollback()?.isAccepted != false),
+            !self.listed.snapshots.divergences.contains(where: { $0.member == member && $0.timelineID == last.clusterID })
         else { return nil }
-        return catalog[labels.clusterID].map { Int64(clamping: $0.lastKnownEntry) }
+        return Int64(clamping: last.lastKnownEntry)
     }
 
     package func endsAt(_ revision: Int64, of timeline: String) -> Bool {
-        guard self.listed.snapshots.last?.labels.clusterID == timeline else { return false }
-        return CatalogReader(self.listed, disk: self.access.disk).catalog[timeline]?.lastKnownEntry ?? 0 <= revision
+        guard let last = CatalogReader(self.listed, disk: self.access.disk).catalog.succession.last else { return false }
+        return last.clusterID == timeline && last.lastKnownEntry <= revision
     }
 
     package func timeline(of clusterID: String) -> String? {
         self.listed.snapshots.last { $0.labels.externalClusterID == clusterID }?.labels.clusterID
+            ?? CatalogReader(self.listed, disk: self.access.disk).catalog.succession
+            .last { $0.externalClusterID == clusterID }?.clusterID
     }
 }
 

@@ -75,7 +75,7 @@ final class WatchedEtcd {
         let (clock, connector, credentials) = (SystemClock(), self.connector, self.credentials)
         var progress: LogArchiver.Progress?
         while progress?.isAtEndOfLog != true {
-            let tail = try archiver.resume(timeline: Self.timeline, now: clock.now())
+            let tail = try archiver.resume(timeline: self.cluster.timelineID, now: clock.now())
             // The reader's clock stands still, so that a slow machine causes no timeout.
             let batch = try await self.reader.read(self.cluster, after: tail, at: [self.member.clientURL], clock: TestClock()) {
                 endpoint, _ in connector.connect(to: [endpoint], timeout: hangTimeout, as: credentials)

@@ -158,6 +158,8 @@ extension EndToEnd {
 
             let restore =
                 "quorate restore-host --from \(Self.store) --identity \(Self.identity) --to-revision \(revision) --approve"
+            // The only writer misses the restored cluster's first write.
+            if !isLongRun { try await hosts[0].run("systemctl stop quorate") }
             for host in hosts { try await host.run(restore) }
             for host in hosts {
                 #expect(try await host.run("get-secret db").hasPrefix("key1\n"))
@@ -165,10 +167,16 @@ extension EndToEnd {
             }
             let written = try #require(
                 try await self.json("ctl put /after rollback -w json", on: hosts[1])["header"]?["revision"]?.int)
+            if !isLongRun { try await hosts[0].run("systemctl start quorate") }
             try await spare.wait(until: "\(Self.rehearse) --to-revision \(written)")
-            // Until a snapshot says who has made the rollback, a restore asks for a timeline.
+            // Until the store says who has made the rollback, a restore asks for a timeline.
             try await hosts[0].wait(until: "! quorate get ec control-plane -o json | grep '\"rollbackID\"'")
             #expect(try await !hosts[0].run("quorate describe control-plane").contains("RollbackDetected"))
+            // The new timeline's archive begins at the restored revision, and not at the one that the writer first saw.
+            let restored = try await self.json("cat /var/lib/quorate/.restores/.owners.json", on: hosts[0])
+            let parameters = restored["externalClusters"]?["host"]?["restores"]?.sequence?.last?["parameters"]?.sequence ?? []
+            let bump = try #require(parameters.first { $0["name"]?.string == "bump" }?["value"]?.string.flatMap { Int($0) })
+            try await hosts[0].run("ls \(Self.store)/archive | grep -E -- '-0*\(String(Int(revision) + bump, radix: 16))$'")
         }
 
         private func json(_ script: String, on host: Host) async throws -> Node {
