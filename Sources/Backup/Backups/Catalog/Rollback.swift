@@ -1,3 +1,5 @@
+internal import Platform
+
 /// The last time that an external cluster was restored or replaced, so that it may lack data which its earlier backups have.
 ///
 /// For example, timeline A ends at a gap, and B continues it up to revision 900. The member then starts empty, and C begins at

@@ -1,3 +1,5 @@
+package import Platform
+
 extension Timeline {
     /// What the entries of a timeline's WAL archive are, and so what their numbers count.
     package enum Unit: Sendable, Hashable {

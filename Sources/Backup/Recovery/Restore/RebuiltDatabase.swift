@@ -83,7 +83,8 @@ struct RebuiltDatabase {
         guard isUsed else { return }
         let origin = self.base.origin
         report.parts[0].what =
-            "the restore of revision \(origin.parent.revision), which began \(origin.subject) at revision \(origin.startRevision)"
+            "the restore of revision \(origin.parent.revision), which began \(origin.subject) at revision "
+            + "\(origin.startRevision)"
         report.parts.insert(contentsOf: self.report.parts, at: 0)
     }
 }
@@ -93,9 +94,9 @@ extension RebuiltBase {
         let (id, parent) = (self.origin.timelineID, self.origin.parent.timelineID)
         return RecoveryError(
             .unreachable, self.file,
-            "the data that \(self.origin.subject) began with cannot be rebuilt from the backups of \(parent): \(cause). Restore a "
-                + "snapshot of \(id), or a member's data. To lose what was written to it, add --timeline \(parent) (in a spec: "
-                + "timeline)")
+            "the data that \(self.origin.subject) began with cannot be rebuilt from the backups of \(parent): \(cause). "
+                + "Restore a snapshot of \(id), or a member's data. To lose what was written to it, add --timeline \(parent) "
+                + "(in a spec: timeline)")
     }
 }
 

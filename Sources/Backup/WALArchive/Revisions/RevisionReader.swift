@@ -10,7 +10,7 @@ package struct WatchedCluster: Sendable, Hashable {
     package var snapshotHash: MemberHash?
     /// Whether the cluster is known to continue an archive whose last revision this host cannot read.
     package var continuesArchive = false
-    /// The revision that a restore has started the cluster at. A new archive begins there, if the cluster still has what follows.
+    /// The revision that a restore has started the cluster at. A new archive begins there, unless it is compacted.
     package var startRevision: Int64?
 
     package init(clusterID: UInt64, timelineID: UInt64, snapshotHash: MemberHash? = nil) {

@@ -61,6 +61,33 @@ struct RestoredTimelineTests {
         listing.others = exchange(&listing.snapshots, with: [])
         #expect(restored.origin(for: listing) == nil)
     }
+
+    @Test("An external cluster's writer makes the record from that of restore-host, if the parent is its own")
+    func restoredHost() async throws {
+        let world = try BackupFaultWorld(seed: 0)
+        world.startController()
+        defer { world.killController() }
+        try await world.run(for: .seconds(60))
+        var (cluster, observed) = (world.stored.cluster, try #require(world.controller?.lastInput?.observed))
+        let parent = try #require(cluster.status.clusterID)
+        (cluster.status.clusterID, cluster.status.timelineID, cluster.status.rollbackID) = ("c1", "b", "b")
+        func origin(from timeline: String) -> TimelineOrigin? {
+            var restore = RecordedRestore(clusterID: "c1", replacedClusterID: nil, host: "cp-2")
+            restore.members = "cp-1=https://a:2380,cp-2=https://b:2380"
+            restore.parameters = ["revision": "4", "bump": "10", "token": "t", "parentTimeline": timeline, "digest": "2-f"]
+            var lease = ElectionObservation.Lease(BackupWriter(uid: "u", term: 0, host: "cp-1", isPassive: false))
+            lease.lineage = RestoreLineage(clusterID: "c1", restores: [restore])
+            observed.external = ExternalObservation()
+            observed.external?.election = .elected(lease)
+            return RestoredTimeline(cluster, observed)?.origin(for: observed.snapshots)
+        }
+        let own = try #require(origin(from: parent))
+        #expect(own.timelineID == "b" && own.baseEntry == 14 && TimelineOrigin(.mapping(own.fields)) == own)
+        #expect(try own.fields["external"] == Node.read(json: Array(#"{"clusterID":"c1","toEnd":true}"#.utf8)))
+        #expect(origin(from: "f0") == nil)
+        cluster.status.rollbackID = "a"
+        #expect(origin(from: parent) == nil)
+    }
 }
 
 extension BackupFaultWorld {

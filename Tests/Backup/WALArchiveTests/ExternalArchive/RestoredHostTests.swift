@@ -93,6 +93,7 @@ extension WatchedEtcd {
         let origin = try #require(restore.origin(ofTimeline: String(timeline, radix: 16)))
         try self.member.start()
         try await self.member.waitUntilHealthy()
+        _ = try await poll("the client has reconnected") { try? await self.client.status() }
         self.restartArchiver()
         self.cluster = WatchedCluster(clusterID: try #require(UInt64(report.clusterID, radix: 16)), timelineID: timeline)
         self.cluster.startRevision = origin.startRevision
