@@ -52,7 +52,7 @@ package struct RebuiltBase: Sendable, Hashable {
     fileprivate init?(_ origin: TimelineOrigin, file: String, parent: Timeline) {
         let point = origin.parent
         let snapshot = parent.snapshots.last { $0.lastEntry <= point.entry }
-        guard parent.unit == .raftEntries, snapshot != nil || parent.beginsWithoutSnapshot,
+        guard parent.unit == origin.unit, snapshot != nil || parent.beginsWithoutSnapshot,
             snapshot?.contents.reached ?? 0 <= point.revision
         else { return nil }
         var path = parent.path(from: snapshot)
@@ -81,7 +81,7 @@ extension RecoveryPath {
     package var hasDatabase: Bool { self.snapshot != nil || self.rebuiltBase != nil }
 
     /// The last entry of the database that the segments are replayed onto.
-    package var baseEntry: UInt64 { self.snapshot?.lastEntry ?? (self.rebuiltBase == nil ? 0 : TimelineOrigin.entry) }
+    package var baseEntry: UInt64 { self.snapshot?.lastEntry ?? self.rebuiltBase?.origin.baseEntry ?? 0 }
 }
 
 extension Timeline {
@@ -99,7 +99,7 @@ extension [Timeline] {
     /// Gives each restored timeline its ``RebuiltBase``, if its parent reaches the point that was restored.
     func withRebuiltBases() -> [Timeline] {
         var timelines = self
-        var pending = self.filter { $0.origin != nil && $0.ranges.first?.after == TimelineOrigin.entry }
+        var pending = self.filter { $0.origin != nil && $0.ranges.first?.after == $0.origin?.record.baseEntry }
         // Parents come first, because their own base may be rebuilt. Timelines in a cycle get none.
         while let next = pending.firstIndex(where: { child in
             !pending.contains { $0.clusterID == child.origin?.record.parent.timelineID }

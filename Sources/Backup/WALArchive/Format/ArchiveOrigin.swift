@@ -5,7 +5,7 @@ internal import Platform
 extension TimelineOrigin {
     /// The archive that continues the first state, and so has the record.
     var location: ArchiveLocation? {
-        UInt64(self.timelineID, radix: 16).map { ArchiveLocation(clusterID: $0, base: Self.entry) }
+        UInt64(self.timelineID, radix: 16).map { ArchiveLocation(clusterID: $0, base: self.baseEntry) }
     }
 
     /// Writes the record unless the store has an intact one. Blocks.
@@ -27,7 +27,7 @@ extension ArchiveDirectory {
 
     /// Nil if the archive has no such record.
     func origin(of location: ArchiveLocation) throws(DiskError) -> StoredOrigin? {
-        guard location.base == TimelineOrigin.entry, location.branch == nil else { return nil }
+        guard location.branch == nil else { return nil }
         let path = "\(self.path)/\(StoredOrigin.fileName)"
         do throws(DiskError) {
             let bytes = try self.disk.stored.bytes(of: path, limit: Int64(Self.maxOriginSize))
@@ -65,8 +65,8 @@ extension ArchiveRoot {
     func timelineToSpare(for live: UInt64, _ kept: KeptSnapshots, among locations: [ArchiveLocation]) throws -> UInt64? {
         var (timeline, seen) = (live, Set<UInt64>())
         while kept.oldest[timeline] == nil, seen.insert(timeline).inserted {
-            let location = ArchiveLocation(clusterID: timeline, base: TimelineOrigin.entry)
-            guard locations.contains(location), let point = try self.directory(location).origin(of: location)?.origin?.parent,
+            let first = locations.filter { $0.clusterID == timeline && $0.branch == nil }.min { $0.base < $1.base }
+            guard let location = first, let point = try self.directory(location).origin(of: location)?.origin?.parent,
                 let parent = UInt64(point.timelineID, radix: 16)
             else { return nil }
             if kept.oldest[parent] ?? 0 > point.entry { return parent }
