@@ -49,6 +49,18 @@ struct SkippedStoreTests {
         return question
     }
 
+    @Test("Until the store is listed again, the old cluster's snapshot does not make the backups ready")
+    func notReadyAfterwards() throws {
+        var play = Self.lost()
+        let old = try #require(play.status.backup.lastSnapshot)
+        play.requests.restores = [Self.request(isApproved: true)]
+        #expect(play.run { $0.isSettled && $0.status.clusterID != old.clusterID })
+        var input = Self.unlisted(play.input)
+        input.cluster.status.backup.lastSnapshot = old
+        let ready = decide(input).status.conditions[.backupReady]
+        #expect(ready?.status == .false && ready?.reason == "NoSnapshot")
+    }
+
     @Test("A controller that has never listed the store previews the survivor, and fails at once if that is not enough")
     func neverListed() throws {
         var play = Self.lost()

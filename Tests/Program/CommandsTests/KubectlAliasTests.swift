@@ -194,6 +194,9 @@ struct KubectlAliasTests {
         var cluster = Samples.cluster()
         cluster.metadata.generation += 1
         #expect(cluster.state(of: "Quorate", "True")?.contains("latest spec") == true)
+        #expect(cluster.standbyNote(on: "BackupReady") == nil)
+        cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: "cp-2", isPassive: true)
+        #expect(cluster.standbyNote(on: "backupready")?.contains("on cp-2 writes the backups") == true)
     }
 
     @Test(

@@ -34,8 +34,8 @@ struct RestoredTimeline: Sendable {
     private static func recordedOrigin(_ status: EtcdClusterStatus, _ observed: ObservedCluster) -> TimelineOrigin? {
         guard let timeline = status.timelineID, let restore = observed.external?.election?.lease?.lineage?.restores.first,
             restore.clusterID == status.clusterID,
-            // The record must not settle a rollback that an earlier timeline has made.
-            status.rollbackID ?? timeline == timeline,
+            // The record must not settle a rollback that an earlier timeline has made, or that has been reported.
+            status.rollbackID ?? timeline == timeline, status.conditions[.rollbackDetected] == nil,
             observed.snapshots?.snapshots.contains(where: {
                 $0.labels.externalClusterID == restore.clusterID && $0.labels.clusterID != timeline
             }) != true

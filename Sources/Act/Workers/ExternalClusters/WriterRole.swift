@@ -29,6 +29,7 @@ package struct WriterRole: Sendable {
         let status = cluster.status
         return status.rollbackID != nil && status.rollbackID == status.timelineID
             && status.backup.lastSnapshot?.clusterID != status.timelineID && self.steppedClusterID != status.clusterID
+            && self.election?.lease?.lineage?.clusterID != status.clusterID
     }
 
     /// The cluster with the writer that its next status will have.

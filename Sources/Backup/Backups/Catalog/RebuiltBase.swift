@@ -115,7 +115,9 @@ extension [Timeline] {
             // It may have been given up before its first snapshot, for the old cluster's retained data. That is then newer.
             let end = child.isChained ? nil : child.endTime
             let resumed = end.flatMap { end in timelines[..<position].firstIndex { $0.endTime ?? end > end } }
-            timelines.insert(child, at: resumed ?? position)
+            // An external cluster's timeline is never resumed, and its successor's times may be by another host's clock.
+            let earliest = record.external == nil ? nil : timelines.firstIndex { $0.clusterID == record.parent.timelineID }
+            timelines.insert(child, at: Swift.max(resumed ?? position, earliest.map { $0 + 1 } ?? 0))
         }
         return timelines
     }

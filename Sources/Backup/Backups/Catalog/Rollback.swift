@@ -185,7 +185,8 @@ extension Timeline {
     /// False if the backups show that more than a gap lies between the two.
     fileprivate func mayContinue(_ earlier: Timeline) -> Bool {
         guard let first = self.manifests.first, let last = earlier.manifests.last else {
-            return self.externalClusterID == earlier.externalClusterID
+            let wentBack = self.manifests.first.map { HistoryPosition($0.contents).isBefore(revision: earlier.lastKnownEntry) }
+            return self.externalClusterID == earlier.externalClusterID && wentBack != true
         }
         // The revisions of a member whose data differed say nothing about the cluster's.
         if first.labels.divergences.contains(where: { $0.timelineID == earlier.clusterID }) {

@@ -139,7 +139,7 @@ package final class LogArchiver {
     /// Ends the open archive with the entries that a restore has kept.
     /// - Returns: Nil if it has them already, or they cannot be read.
     func append(_ restored: RestoredEntries, now: Timestamp) throws(ArchiveError) -> Progress? {
-        guard let archive, !self.mustBegin else { return nil }
+        guard let archive, !self.mustBegin, archive.clusterID != self.replacedClusterID else { return nil }
         let entries = restored.read(after: archive.position, of: archive.clusterID, disk: self.disk)
         guard !entries.isEmpty else { return nil }
         self.replacedClusterID = archive.clusterID

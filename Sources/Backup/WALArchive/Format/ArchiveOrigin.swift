@@ -45,7 +45,7 @@ extension ArchiveRoot {
     /// - Parameter locations: The archives here.
     func addingDescendants(to ids: Set<String>, among locations: [ArchiveLocation]) throws(BackupError) -> Set<String> {
         var origins: [TimelineOrigin] = []
-        for location in locations where !ids.contains(String(location.clusterID, radix: 16)) {
+        for location in locations.firstOfTimelines.values where !ids.contains(String(location.clusterID, radix: 16)) {
             do throws(DiskError) {
                 origins += [try self.directory(location).origin(of: location)?.origin].compactMap(\.self)
             } catch {
@@ -65,13 +65,20 @@ extension ArchiveRoot {
     func timelineToSpare(for live: UInt64, _ kept: KeptSnapshots, among locations: [ArchiveLocation]) throws -> UInt64? {
         var (timeline, seen) = (live, Set<UInt64>())
         while kept.oldest[timeline] == nil, seen.insert(timeline).inserted {
-            let first = locations.filter { $0.clusterID == timeline && $0.branch == nil }.min { $0.base < $1.base }
-            guard let location = first, let point = try self.directory(location).origin(of: location)?.origin?.parent,
+            guard let location = locations.firstOfTimelines[timeline],
+                let point = try self.directory(location).origin(of: location)?.origin?.parent,
                 let parent = UInt64(point.timelineID, radix: 16)
             else { return nil }
             if kept.oldest[parent] ?? 0 > point.entry { return parent }
             timeline = parent
         }
         return nil
+    }
+}
+
+extension [ArchiveLocation] {
+    /// The only archives that can have a record, by the ID of their timeline.
+    fileprivate var firstOfTimelines: [UInt64: ArchiveLocation] {
+        Dictionary(self.filter { $0.branch == nil }.map { ($0.clusterID, $0) }) { $0.base <= $1.base ? $0 : $1 }
     }
 }

@@ -62,6 +62,7 @@ struct Wait: ControllerCommand {
         if type == EtcdCluster.self, self.goal != .gone { _ = try? await context.client.plan(name) }
         let deadline = context.clock.uptime() + self.timeout.duration
         var first: String?
+        var isNoted = false
         while true {
             var state = "it still exists"
             do {
@@ -76,6 +77,10 @@ struct Wait: ControllerCommand {
                         return context.print("\(reference) condition met")
                     }
                     state = found
+                    if !isNoted, let note = (object as? EtcdCluster)?.standbyNote(on: condition) {
+                        context.note("note: \(note)\n")
+                        isNoted = true
+                    }
                 }
             } catch let error as RefusedRequest where error.code == 404 && self.goal == .gone {
                 return context.print("\(reference) deleted")
@@ -85,5 +90,16 @@ struct Wait: ControllerCommand {
             }
             try await context.clock.sleep(for: .milliseconds(500))
         }
+    }
+}
+
+extension EtcdCluster {
+    /// Why a wait for `BackupReady` may never end on this host; nil if it writes the backups.
+    func standbyNote(on condition: String) -> String? {
+        guard self.status.isPassive, condition.lowercased() == ConditionKind.backupReady.rawValue.lowercased() else {
+            return nil
+        }
+        return "this controller is a standby, so BackupReady becomes True here only if it takes over. "
+            + "\(self.status.backup.writerName) writes the backups: run this command there"
     }
 }

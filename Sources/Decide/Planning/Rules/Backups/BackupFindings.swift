@@ -34,13 +34,19 @@ extension DecisionBuilder {
         writer.recentDamage = self.recentDamage
         writer.rollbackNotice = self.rollbackNotice
         writer.archiveDamage = self.archiveDamage
-        writer.lacksBase = self.lacksBase && !self.continuesStoredArchive
+        writer.lacksBase = self.lacksBase && !self.continuesStoredArchive || self.lastSnapshotIsOfEarlierTimeline
         writer.hasRebuiltBase =
             self.catalog[self.status.currentTimeline].map { $0.snapshots.isEmpty && $0.rebuiltBase != nil } ?? false
         writer.hasUnsavedUsers = self.hasUnsavedUsers
         writer.unknownZone = self.unknownBackupZone
         writer.splitBrain = self.blocked.filter { $0.action == Self.splitBrainAction }
         return BackupVerdict.findings(in: writer.stores(self.catalog, divergences: self.divergences), writer: writer)
+    }
+
+    /// What the status shows while there is no listing, as after a restore without the store.
+    private var lastSnapshotIsOfEarlierTimeline: Bool {
+        guard self.input.observed.snapshots == nil, let current = self.status.currentTimeline else { return false }
+        return !["", current].contains(self.status.backup.lastSnapshot?.clusterID ?? "")
     }
 
     /// Whether the store leads from a snapshot into this controller's archive without a gap, as it does after a takeover.
