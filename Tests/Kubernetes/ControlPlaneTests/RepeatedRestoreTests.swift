@@ -114,10 +114,57 @@ struct RepeatedRestoreTests {
     func goingBackFromLatest() throws {
         let model = try RestoreModel(1, self.files)
         try model.restore()
-        let id = model.data
-        #expect(model.output.contains("  sudo quorate restore-host --timeline f1 --new-restore\n"))
-        try model.restore { ($0.selection.recovery.timeline, $0.beginsNewRestore) = ("f1", true) }
+        let id = try #require(model.data)
+        #expect(model.output.contains("restore-host --timeline f1 --new-restore --initial-cluster-token back-from-\(id)\n"))
+        try self.run(model.output, on: model)
         #expect(model.data != id)
+    }
+
+    /// Runs the last `--new-restore` command in some output.
+    private func run(_ output: String, on model: RestoreModel, isApproved: Bool = true) throws {
+        let line = try #require(output.split(separator: "\n").last { $0.contains("sudo") && $0.contains("--new-restore") })
+        let words = line.split(separator: " ").map(String.init)
+        let flags = Dictionary(zip(words, words.dropFirst())) { first, _ in first }
+        try model.restore { options in
+            (options.beginsNewRestore, options.isApproved) = (true, isApproved)
+            options.selection.recovery.timeline = flags["--timeline"]
+            options.selection.snapshot = flags["--snapshot"]
+            options.selection.token = flags["--initial-cluster-token"]
+            if let revision = flags["--to-revision"].flatMap({ Int64($0) }) { options.selection.target = .revision(revision) }
+        }
+    }
+
+    @Test("The command that goes back, and its approval, begin one restore", arguments: [false, true])
+    func goingBackTwice(isPreviewed: Bool) throws {
+        let hosts = try (1...3).map { try RestoreModel($0, self.files) }
+        for host in hosts { try host.restore { $0.selection.target = .revision(7) } }
+        var commands = [hosts[0].output]
+        if isPreviewed {
+            let preview = #expect(throws: CommandError.self) { try self.run(commands[0], on: hosts[0], isApproved: false) }
+            commands.insert(try #require(preview).message, at: 0)
+        }
+        try self.run(commands[0], on: hosts[0])
+        let id = try #require(hosts[0].data)
+        for command in commands.reversed() + commands {
+            for host in hosts { try self.run(command, on: host) }
+        }
+        #expect(try self.restores().count == 2 && hosts.allSatisfy { $0.data == id })
+        #expect(hosts.allSatisfy { $0.output.contains("has been restored to cluster \(id) already") })
+
+        try hosts[0].restore { ($0.selection.target, $0.beginsNewRestore) = (.revision(6), true) }
+        for host in hosts { #expect(throws: CommandError.self) { try self.run(commands[0], on: host) } }
+        #expect(try self.restores().count == 3)
+    }
+
+    @Test("The approval of a previewed --new-restore begins one restore", arguments: [false, true])
+    func approvingTwice(isNew: Bool) throws {
+        let model = try RestoreModel(isNew ? 4 : 1, self.files, isNew: isNew)
+        try model.restore { $0.selection.target = .revision(7) }
+        let preview = #expect(throws: CommandError.self) {
+            try model.restore { ($0.selection.target, $0.beginsNewRestore, $0.isApproved) = (.revision(7), true, false) }
+        }
+        for _ in 1...2 { try self.run(try #require(preview).message, on: model) }
+        #expect(try self.restores().count == 2 && self.restores().last?.clusterID == model.data)
     }
 
     @Test("A new host is told again how to start Kubernetes, and keeps its data")

@@ -133,7 +133,7 @@ extension HostRestore {
     private func requireNoUnrecordedRestore(_ plan: Plan, _ recordFailure: String) throws(CommandError) {
         let live = plan.situation.live
         let absent = plan.followers.filter { !live.responding.contains($0) }
-        guard !plan.isJoining, self.options.selection.token == nil, live.hasQuorum, !absent.isEmpty else { return }
+        guard !plan.isJoining, !self.options.pinsEveryValue, live.hasQuorum, !absent.isEmpty else { return }
         let flags = self.completeFlags(plan) + (self.options.beginsNewRestore ? ["--new-restore"] : [])
         throw CommandError(
             .unsafe,
@@ -246,7 +246,7 @@ extension HostRestore {
         return [
             "revision \(revision) was the latest when \(joined.summary). \(lost) are not restored. To get those that are backed "
                 + "up, restore the end of the old timeline on every host: "
-                + self.command(optionalFlag("--timeline", plan.data.timeline) + ["--new-restore"])
+                + self.command(Self.flags(goingBackFrom: joined.clusterID, to: plan.data.timeline))
         ]
     }
 
@@ -304,7 +304,8 @@ extension HostRestore {
         let given = self.options.selection
         var flags: [String] = []
         let recoversAlone = self.options.recoversQuorum && plan.members.names.count == 1
-        if given.token != nil || plan.situation.lineage.isFallback && !recoversAlone {
+        let isComplete = self.options.pinsEveryValue || plan.situation.lineage.isFallback && !recoversAlone
+        if isComplete {
             // Hosts that share no record form one cluster only if the command has every value.
             flags = self.completeFlags(plan)
         } else if !plan.isJoining {
@@ -317,9 +318,12 @@ extension HostRestore {
         // Without the flag, restoring the same point a second time would be taken for a repeated command.
         let last = plan.situation.lineage.record.restores.last
         let isRepeated = last?.clusterID == plan.situation.clusterID && last?.parameters["revision"] == "\(plan.data.revision)"
-        flags +=
-            plan.isJoining
-            ? ["--cluster-id", plan.data.clusterID] : self.options.beginsNewRestore || isRepeated ? ["--new-restore"] : []
+        if plan.isJoining {
+            flags += ["--cluster-id", plan.data.clusterID]
+        } else if self.options.beginsNewRestore || isRepeated {
+            let token = given.token ?? self.unusedToken(after: plan.situation.lineage.record)
+            flags += isComplete ? ["--new-restore"] : Self.newRestoreFlags(token: token)
+        }
         let next = plan.followers.isEmpty ? "" : " It prints the command for \(plan.followers.joined(separator: ", "))."
         return .preview("Nothing was changed. To restore, run this on this host.\(next)\n  \(self.command(flags))")
     }
@@ -378,8 +382,7 @@ extension HostRestore {
             if let timeline = self.source.timeline(of: old), !self.options.allowsOtherCluster {
                 // A copy may lack the last writes.
                 let isCopy = plan.situation.lineage.store.path != self.source.store.path
-                // Without --new-restore, it would repeat a restore to the latest point of that timeline.
-                let flags = ["--timeline", timeline, "--new-restore"]
+                let flags = Self.flags(goingBackFrom: id, to: timeline)
                 let words = (isCopy ? HostRestoreCommands() : self.source.commands).restoreHost + flags
                 self.io.print([
                     "To go back, restore the end of its backups:", "  \(shellCommand(words))", "Without the store: \(undo)",
@@ -408,7 +411,7 @@ extension HostRestore {
     /// Completes a restore whose data is in place: the command was interrupted, or the store was unavailable.
     private func resume(_ id: String, _ situation: Situation) throws {
         let (host, record) = (situation.host, situation.lineage.record)
-        self.io.print([Self.alreadyRestored(to: id)])
+        self.io.print([self.alreadyRestored(to: id)])
         // Recording this restore abandons a pending one. With --new-restore, the writes since would be lost.
         if !record.accepts(id), !self.options.replacesRunningCluster, let pending = record.pendingRestore,
             pending.host != self.io.hostName, try self.keptData(of: pending.clusterID, on: host) == nil

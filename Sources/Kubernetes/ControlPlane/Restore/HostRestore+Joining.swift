@@ -23,6 +23,15 @@ extension HostRestore {
 
     func role(in situation: Situation) throws(CommandError) -> Role {
         if let id = self.options.clusterID { return try self.role(joining: id, in: situation) }
+        if let begun = try self.begunRestore(in: situation.lineage.record) {
+            let id = begun.clusterID
+            if situation.clusterID == id { return try self.role(joining: id, in: situation) }
+            guard try self.keptData(of: id, on: situation.host) == nil else { throw Self.usedToken(of: begun) }
+            // A failed attempt that no host can join is begun again.
+            if situation.lineage.record.restores.contains(begun), HostRestoreOptions.Selection(begun) != nil {
+                return try self.role(joining: id, in: situation)
+            }
+        }
         if let restore = situation.restore {
             // The other hosts may have completed the restore since this one was interrupted.
             let isResumed =
@@ -88,14 +97,14 @@ extension HostRestore {
             )
         }
         if situation.clusterID == id { return .alreadyRestored(clusterID: id) }
-        if self.options.selection.token != nil { return .join(self.options.selection, clusterID: id) }
+        if self.options.pinsEveryValue { return .join(self.options.selection, clusterID: id) }
         guard let recorded, let selection = HostRestoreOptions.Selection(recorded) else {
             throw CommandError(
                 .failed,
                 "\(situation.lineage.store.path) does not record how to join cluster \(id). Run the longer command that the first host printed"
             )
         }
-        guard self.options.agree(with: recorded) else {
+        guard self.options.beginsNewRestore || self.options.agree(with: recorded) else {
             throw CommandError(.usage, "\(recorded.summary). To join it, give --cluster-id without another target or members")
         }
         self.io.print(field: "Joining", [recorded.summary])

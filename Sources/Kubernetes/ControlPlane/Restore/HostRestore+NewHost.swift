@@ -16,7 +16,8 @@ extension HostRestore {
         let node = self.options.nodeName ?? self.io.hostName.lowercased()
         let newest = try NewControlPlane(newestFiles, name: node, address: address, on: system)
         let lineage = try self.readLineage(preferring: nil)
-        if self.showFinishedRestore(of: newest, in: lineage.record) { return }
+        let begun = try self.begunRestore(in: lineage.record)
+        if self.showFinishedRestore(of: newest, begun: begun, in: lineage.record) { return }
         if let last = lineage.record.restores.last, last.host != self.io.hostName { try self.requireNoRival(last) }
         try self.source.checkTimeline(of: self.options.selection)
         // The service outlives a `kubeadm reset` of its host.
@@ -24,7 +25,9 @@ extension HostRestore {
 
         var selection = self.options.selection
         selection.initialCluster = "\(node)=\(newest.peerURL)"
-        selection.token = "restore-\(self.time)"
+        // A token that is used again could give a lost cluster's ID.
+        let token = (self.options.beginsNewRestore && begun == nil ? selection.token : nil) ?? "restore-\(self.time)"
+        selection.token = token
         let data = try self.source.build(
             MemberBuild(
                 selection: selection, name: node, peerURLs: [newest.peerURL], dataDirectory: newest.dataDirectory,
@@ -55,7 +58,8 @@ extension HostRestore {
                 field: "Would", steps + plane.installedFiles.map { "write \($0), as \(files.host) had it" } + encryption.steps)
             self.io.print([""])
             let flags =
-                ["--advertise-address", address, "--node-name", node] + (self.options.beginsNewRestore ? ["--new-restore"] : [])
+                ["--advertise-address", address, "--node-name", node]
+                + (self.options.beginsNewRestore ? Self.newRestoreFlags(token: token) : [])
             throw CommandError.preview(
                 "Nothing was changed. To restore, run:\n  \(self.command(selection.flags(for: data) + flags))")
         }
@@ -87,15 +91,16 @@ extension HostRestore {
 
     /// Says what is left to do, if the command is repeated before `kubeadm init`.
     /// - Returns: Whether it is.
-    private func showFinishedRestore(of plane: NewControlPlane, in record: StoreRecord) -> Bool {
+    private func showFinishedRestore(of plane: NewControlPlane, begun: RecordedRestore?, in record: StoreRecord) -> Bool {
         let present = self.io.clusterID(of: "\(plane.dataDirectory)/member")
         guard let restore = self.restore(thatProduced: present, in: record),
-            restore.members == "\(plane.name)=\(plane.peerURL)", self.repeats(restore, LiveCluster(), peersServe: { false }),
+            restore.members == "\(plane.name)=\(plane.peerURL)",
+            begun?.clusterID == restore.clusterID || self.repeats(restore, LiveCluster(), peersServe: { false }),
             let commands = plane.remainingCommands()
         else { return false }
         let id = restore.clusterID
         let isRecorded = record.current?.clusterID == id || record.restores.contains { $0.clusterID == id }
-        self.io.print([Self.alreadyRestored(to: id), "", "To start Kubernetes:", Self.line(running: commands), ""])
+        self.io.print([self.alreadyRestored(to: id), "", "To start Kubernetes:", Self.line(running: commands), ""])
         self.io.print(self.stepsToResumeBackups(of: id, recordFailure: isRecorded ? nil : "it could not be written to"))
         return true
     }

@@ -35,6 +35,44 @@ extension HostRestore {
         return own
     }
 
+    /// The flags of a printed `--new-restore`. With the token, it begins only one restore, however often it is run.
+    static func newRestoreFlags(token: String) -> [String] { ["--new-restore", "--initial-cluster-token", token] }
+
+    /// The flags that restore the end of a timeline, in place of a restored cluster.
+    static func flags(goingBackFrom clusterID: String, to timeline: String?) -> [String] {
+        // Without --new-restore, it would repeat a restore to the latest point of that timeline.
+        optionalFlag("--timeline", timeline) + self.newRestoreFlags(token: "back-from-\(clusterID)")
+    }
+
+    /// A token that no restore has. Previews on several hosts give the same one, so that their commands make one cluster.
+    func unusedToken(after record: StoreRecord) -> String {
+        let shared = (record.restores.last?.clusterID ?? record.current?.clusterID).map { "after-\($0)" }
+        return shared.flatMap { self.restore(withToken: $0, in: record) == nil ? $0 : nil } ?? "restore-\(self.time)"
+    }
+
+    private func restore(withToken token: String, in record: StoreRecord) -> RecordedRestore? {
+        (((try? self.io.journal.read())?.restores ?? []) + record.restores).last { $0.parameters["token"] == token }
+    }
+
+    /// The restore that this `--new-restore` has begun already, going by its token.
+    /// - Throws: If the options ask for something else than that restore.
+    func begunRestore(in record: StoreRecord) throws(CommandError) -> RecordedRestore? {
+        let own = self.options.selection
+        guard self.options.beginsNewRestore, let token = own.token, let begun = self.restore(withToken: token, in: record)
+        else { return nil }
+        // The approval that a preview prints names the end of a timeline by its revision.
+        let isToEnd = own.target == .latest && own.snapshot == nil && own.recovery.timeline == begun.parameters["timeline"]
+        guard isToEnd || self.options.agree(with: begun) else { throw Self.usedToken(of: begun) }
+        return begun
+    }
+
+    static func usedToken(of restore: RecordedRestore) -> CommandError {
+        CommandError(
+            .unsafe,
+            "\(restore.summary) with this token already. Nothing was changed. To begin another restore, which discards the "
+                + "writes since, leave out --initial-cluster-token")
+    }
+
     /// Whether this is a `--new-restore` whose earlier attempt was noted, but has not replaced the data of this restore.
     func retriesNewRestore(after restore: RecordedRestore) -> Bool {
         guard self.options.beginsNewRestore, let last = (try? self.io.journal.read())?.restores.last(where: { !$0.isUndo })
@@ -81,8 +119,10 @@ extension HostRestore {
                 + "store. To discard those writes, name the point to go back to, with --to-time, --to-revision or --timeline")
     }
 
-    static func alreadyRestored(to clusterID: String) -> String {
-        "This host has been restored to cluster \(clusterID) already. To discard its data and go back to the backups, which "
-            + "can lack its last writes, use --new-restore."
+    func alreadyRestored(to clusterID: String) -> String {
+        let condition = self.options.selection.token == nil ? "" : " without --initial-cluster-token"
+        return
+            "This host has been restored to cluster \(clusterID) already. To discard its data and go back to the backups, which "
+            + "can lack its last writes, use --new-restore\(condition)."
     }
 }

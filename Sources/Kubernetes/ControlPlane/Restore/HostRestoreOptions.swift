@@ -55,6 +55,10 @@ package struct HostRestoreOptions: Sendable {
         return own.target == .latest && own.snapshot == nil && own.recovery.timeline == nil
     }
 
+    /// Whether the command is to give every value, so that hosts without a shared record form one cluster. The token of a
+    /// `--new-restore` may only name that restore.
+    var pinsEveryValue: Bool { self.selection.token != nil && (!self.beginsNewRestore || self.selection.initialCluster != nil) }
+
     /// The overrides that every host of a restore needs.
     var sharedFlags: [String] {
         (self.replacesRunningCluster ? ["--replace-running"] : []) + (self.allowsOtherCluster ? ["--allow-other-cluster"] : [])
