@@ -91,6 +91,17 @@ struct RepeatedRestoreTests {
         #expect(try second.journal.read().restores.last?.parameters[RecordedRestore.endOfBackups] != nil)
     }
 
+    @Test("The first host computes the digest in its one pass over the data, and a host that joins copies it")
+    func digestOnce() throws {
+        let hosts = try (1...2).map { try RestoreModel($0, self.files) }
+        for host in hosts {
+            try host.restore { $0.selection.target = .revision(5) }
+            let noted = try #require(try host.journal.read().restores.last).parameters
+            #expect(noted[RecordedRestore.digest] == "digest of cp-1" && noted[RecordedRestore.parentTimeline] == "f1")
+        }
+        #expect(hosts.map(\.scans) == [[true], [false]])
+    }
+
     @Test("An undo without the store is noted on the host")
     func undoWithoutStore() throws {
         let model = try self.recoveredSurvivor()

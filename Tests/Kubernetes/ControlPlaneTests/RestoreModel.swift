@@ -49,6 +49,8 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
     /// What the warm replica has besides the backups' data; nil without a replica.
     var replica: String?
     private(set) var lastBuild: MemberBuild?
+    /// Whether each pass over restored data has computed a digest.
+    private(set) var scans: [Bool] = []
     var liveNodes = ["cp-1"]
     var values = ["/registry/namespaces/kube-system": Array(RestoreModel.uid.utf8), "/registry/minions/cp-1": []]
     /// The stored host files, in the order in which they are tried.
@@ -181,12 +183,15 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
         data.isFromReplica = replica != nil
         data.snapshot = request.readsOwnData ? nil : "s1"
         data.timeline = request.readsOwnData ? nil : "f1"
+        if request.isStaged { data.parentTimeline = request.ownTimeline ?? data.timeline }
         try self.host.put(data.clusterID, at: "\(data.dataDirectory)/member/snap/db")
         return data
     }
 
-    func forEachKey(in data: RestoredMember, _ body: ([UInt8], [UInt8]) -> Void) {
+    func forEachKey(in data: RestoredMember, digesting: Bool, _ body: ([UInt8], [UInt8]) -> Void) -> String? {
         for (key, value) in self.values { body(Array(key.utf8), value) }
+        self.scans.append(digesting)
+        return digesting ? "digest of \(self.hostName)" : nil
     }
 
     func hostFiles(at time: Timestamp?, where isAcceptable: (HostFiles) -> Bool) -> HostFiles? {

@@ -77,7 +77,7 @@ extension HostRestore {
         if let joined { try self.requireVacancy(in: joined, of: members, situation) }
         selection.initialCluster = members.description
         selection.token = selection.token ?? "restore-\(self.time)"
-        let data = try self.build(selection, alone: members.names.count == 1, joining: joined, situation)
+        var data = try self.build(selection, alone: members.names.count == 1, joining: joined, situation)
         var isReady = false
         defer { if !isReady { try? self.io.system.disk.deleteTree(data.scratch) } }
         if let joined, joined != data.clusterID {
@@ -95,10 +95,15 @@ extension HostRestore {
                 "this host was a member of cluster \(data.clusterID) before, with the data in \(kept), and cannot join it again "
                     + "with less. Begin a new restore on this host, with only a target")
         }
+        let first = lineage.record.restores.last { $0.clusterID == data.clusterID && $0.isByCommand }
+        if let first, let digest = first.parameters[RecordedRestore.digest] {
+            (data.parentTimeline, data.digest) = (first.parameters[RecordedRestore.parentTimeline], digest)
+        }
         let server = try StaticPod.read("kube-apiserver", on: self.io.system)
         let path = server?.encryptionConfigurationFile
         let encryption = try EncryptionPlan(
             for: data, in: self.source, path: path, original: try path.flatMap { try self.io.system.read($0) })
+        data.digest = encryption.contents.digest
         let warnings = try self.checkOrigin(of: data, encryption.contents, situation)
         let startWarnings = try expiries + self.checkVersion(of: server, against: encryption.contents)
         if server != nil { try self.requireReadable(encryption) }
@@ -112,7 +117,7 @@ extension HostRestore {
         if !lineage.record.accepts(data.clusterID) {
             restore.replacesRunningCluster = try self.authorizeReplacement(by: members, situation)
         }
-        if let first = lineage.record.restores.last(where: { $0.clusterID == data.clusterID && $0.isByCommand }) {
+        if let first {
             // The backups may have grown, and the old cluster may have lost its quorum, since the user approved it.
             restore.parameters[RecordedRestore.endOfBackups] = first.parameters[RecordedRestore.endOfBackups]
         } else if !situation.live.hasQuorum || situation.live.revision < data.revision {

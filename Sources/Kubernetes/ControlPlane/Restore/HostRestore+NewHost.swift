@@ -28,12 +28,13 @@ extension HostRestore {
         // A token that is used again could give a lost cluster's ID.
         let token = (self.options.beginsNewRestore && begun == nil ? selection.token : nil) ?? "restore-\(self.time)"
         selection.token = token
-        let data = try self.source.build(
+        var data = try self.source.build(
             MemberBuild(
                 selection: selection, name: node, peerURLs: [newest.peerURL], dataDirectory: newest.dataDirectory,
                 isStaged: self.options.isApproved))
         defer { try? system.disk.deleteTree(data.scratch) }
         let (files, encryption) = try self.readableFiles(for: data, newest: newestFiles)
+        data.digest = encryption.contents.digest
         let plane = try NewControlPlane(files, name: node, address: address, on: system)
         try plane.check()
         let known = [lineage.record.current?.kubeSystemUID].compactMap(\.self)

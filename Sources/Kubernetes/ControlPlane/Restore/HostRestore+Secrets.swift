@@ -8,17 +8,21 @@ struct RestoredContents {
     private(set) var kubeSystem: [UInt8]?
     private(set) var nodes: Set<String> = []
     private(set) var kubeadm: KubeadmConfiguration?
+    /// Computed only if the data needs one, and does not have it yet.
+    private(set) var digest: String?
 
     init(_ data: RestoredMember, in source: any HostRestoreSource, _ configuration: EncryptionConfiguration) throws {
         self.decryption = SecretDecryption(configuration: configuration)
         let keys = [KubeadmConfiguration.clusterKey, KubeadmConfiguration.kubeletKey].map { Array($0.utf8) }
         var maps: [[UInt8]: Node] = [:]
-        try source.forEachKey(in: data) { key, value in
+        let digest = try source.forEachKey(in: data, digesting: data.parentTimeline != nil && data.digest == nil) {
+            key, value in
             let object = self.decryption.add(key: key, value: value)
             if key == ClusterFingerprint.kubeSystemKey { self.kubeSystem = value }
             if let name = LiveCluster.nodeName(in: key) { self.nodes.insert(name) }
             if keys.contains(key) { maps[key] = try? DecodedObject(object ?? value, revision: nil).node }
         }
+        self.digest = digest ?? data.digest
         self.kubeadm = KubeadmConfiguration(clusterConfigMap: maps[keys[0]], kubeletConfigMap: maps[keys[1]])
     }
 
@@ -58,6 +62,8 @@ struct EncryptionPlan {
             configuration = (try? EncryptionConfiguration(stored, path: path)) ?? configuration
         }
         var contents = try RestoredContents(data, in: source, configuration)
+        var data = data
+        data.digest = contents.digest
         let before = contents.decryption.missing
         if path != nil, !before.isEmpty {
             contents = try SecretDecryption.addingStoredKeys(

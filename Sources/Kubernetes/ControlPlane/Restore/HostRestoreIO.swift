@@ -37,7 +37,10 @@ package protocol HostRestoreSource {
     /// Restores the data into a scratch directory, which the caller removes. A failure leaves none.
     func build(_ request: MemberBuild) throws -> RestoredMember
     /// Visits the current value of every key.
-    func forEachKey(in data: RestoredMember, _ body: (_ key: [UInt8], _ value: [UInt8]) -> Void) throws
+    /// - Returns: If `digesting`, the data's ``RestoredPoint/digest``.
+    func forEachKey(
+        in data: RestoredMember, digesting: Bool, _ body: (_ key: [UInt8], _ value: [UInt8]) -> Void
+    ) throws -> String?
     /// The first acceptable version of the host files, beginning with the one in use at a time; that one if none is acceptable.
     /// - Parameter time: Nil for the newest.
     func hostFiles(at time: Timestamp?, where isAcceptable: (HostFiles) -> Bool) throws -> HostFiles?
@@ -158,8 +161,10 @@ package struct RestoredMember: Sendable {
     package var timeline: String?
     /// Whether the snapshot is an earlier timeline's, from which this one's first state was rebuilt.
     package var isRebuilt = false
-    /// The point of a timeline that the data is, whether or not the store has it; nil if that is not known, and in a preview.
-    package var point: RestoredPoint?
+    /// The timeline that the data is a point of, whether or not the store has it; nil if that is not known, and in a preview.
+    package var parentTimeline: String?
+    /// The ``RestoredPoint/digest`` of that point, once it is known.
+    var digest: String?
     package var isFromReplica = false
     /// The lines that describe the recovery point and the sources.
     package var summary: [String] = []

@@ -109,8 +109,8 @@ extension HostRestoreOptions.Selection {
         values["snapshot"] = data.snapshot
         values["timeline"] = data.timeline ?? self.recovery.timeline
         values["token"] = self.token
-        values[RecordedRestore.parentTimeline] = data.point?.timelineID
-        values[RecordedRestore.digest] = data.point?.digest
+        values[RecordedRestore.parentTimeline] = data.parentTimeline
+        values[RecordedRestore.digest] = data.digest
         return values
     }
 

@@ -147,13 +147,7 @@ package struct StoredControlPlane: HostRestoreSource {
         data.snapshot = label ?? report.snapshot?.name
         data.timeline = readsStore && report.snapshot != nil ? report.clusterOfBackups : nil
         data.isRebuilt = data.timeline != nil && data.timeline != report.snapshot?.labels.clusterID
-        if build.isStaged, report.salvage == nil, let parent = build.ownTimeline ?? data.timeline {
-            let directory = data.dataDirectory
-            let digest = try Output.standard().run { _ throws(RecoveryError) in try LiveKeys.digest(of: directory, disk: disk) }
-            data.point = RestoredPoint(
-                timelineID: parent, entry: UInt64(clamping: report.revision), term: 0, revision: report.revision, digest: digest
-            )
-        }
+        if build.isStaged, report.salvage == nil { data.parentTimeline = build.ownTimeline ?? data.timeline }
         data.summary = Self.describe(report, of: build)
         isBuilt = true
         return data
@@ -171,9 +165,11 @@ package struct StoredControlPlane: HostRestoreSource {
         return fields.flatMap { RestoreView.field($0.0, $0.1) }
     }
 
-    package func forEachKey(in data: RestoredMember, _ body: ([UInt8], [UInt8]) -> Void) throws {
-        try Output.standard().run { _ throws(RecoveryError) in
+    package func forEachKey(in data: RestoredMember, digesting: Bool, _ body: ([UInt8], [UInt8]) -> Void) throws -> String? {
+        try Output.standard().run { _ throws(RecoveryError) -> String? in
+            if digesting { return try LiveKeys.digest(of: data.dataDirectory, disk: RealDisk(), visiting: body) }
             try LiveKeys.forEach(in: data.dataDirectory, disk: RealDisk(), body)
+            return nil
         }
     }
 

@@ -23,8 +23,25 @@ package enum LiveKeys {
     package static func digest(
         of path: String, disk: any Disk, cancellation: Cancellation? = nil
     ) throws(RecoveryError) -> String {
+        try self.digest(of: path, disk, cancellation) { _, _, _ in }
+    }
+
+    /// Also calls `body` once for each key, in the same pass. Blocks.
+    package static func digest(
+        of path: String, disk: any Disk, visiting body: (_ key: [UInt8], _ value: [UInt8]) -> Void
+    ) throws(RecoveryError) -> String {
+        try self.digest(of: path, disk, nil) { row, entry, file throws(BoltError) in
+            body(Array(row.key), try Self.value(of: entry, in: file))
+        }
+    }
+
+    private static func digest(
+        of path: String, _ disk: any Disk, _ cancellation: Cancellation?,
+        _ body: (KeyRow, BoltEntry, _ file: String) throws(BoltError) -> Void
+    ) throws(RecoveryError) -> String {
         var (count, sum): (Int, UInt64) = (0, 0)
-        try self.forEachRow(in: path, disk, cancellation, nil) { _, entry, _ in
+        try self.forEachRow(in: path, disk, cancellation, nil) { row, entry, file throws(BoltError) in
+            try body(row, entry, file)
             count += 1
             sum &+= UInt64(CRC32C.checksum(Array(entry.value)))
         }
