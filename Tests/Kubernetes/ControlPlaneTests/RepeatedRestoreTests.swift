@@ -178,6 +178,21 @@ struct RepeatedRestoreTests {
         #expect(try self.restores().count == 2 && self.restores().last?.clusterID == model.data)
     }
 
+    @Test("An approval is refused after a later restore, and a new preview gives one that works")
+    func earlierApproval() throws {
+        let model = try RestoreModel(1, self.files)
+        func approve() throws { try model.restore { ($0.selection.snapshot, $0.selection.target) = ("s1", .revision(7)) } }
+        try approve()
+        try self.run(model.output, on: model)
+        #expect(throws: CommandError.self) { try approve() }
+        let preview = #expect(throws: CommandError.self) {
+            try model.restore { ($0.selection.target, $0.isApproved) = (.revision(7), false) }
+        }
+        #expect(try self.restores().count == 2)
+        try self.run(try #require(preview).message, on: model)
+        #expect(try self.restores().count == 3)
+    }
+
     @Test("A new host is told again how to start Kubernetes, and keeps its data")
     func newHost() throws {
         let model = try RestoreModel(4, self.files, isNew: true)

@@ -322,7 +322,9 @@ extension HostRestore {
         }
         // Without the flag, restoring the same point a second time would be taken for a repeated command.
         let last = plan.situation.lineage.record.restores.last
-        let isRepeated = last?.clusterID == plan.situation.clusterID && last?.parameters["revision"] == "\(plan.data.revision)"
+        var done = self.options.recoversQuorum ? [] : self.earlierRestores(plan.situation)
+        if let last, last.clusterID == plan.situation.clusterID { done.append(last) }
+        let isRepeated = done.contains { $0.parameters["revision"] == "\(plan.data.revision)" }
         if plan.isJoining {
             flags += ["--cluster-id", plan.data.clusterID]
         } else if self.options.beginsNewRestore || isRepeated {

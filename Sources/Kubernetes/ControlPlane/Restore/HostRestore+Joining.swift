@@ -43,6 +43,7 @@ extension HostRestore {
             }
             if isResumed || isRepeated { return .alreadyRestored(clusterID: restore.clusterID) }
         }
+        try self.requireNoEarlierApproval(situation)
         guard let last = situation.lineage.record.restores.last, last.state != .abandoned,
             !last.members.isEmpty, situation.clusterID != last.clusterID
         else { return .begin }

@@ -73,6 +73,25 @@ extension HostRestore {
                 + "writes since, leave out --initial-cluster-token")
     }
 
+    /// The restores whose data this host has had, before the restore that has produced its present data.
+    func earlierRestores(_ situation: Situation) -> [RecordedRestore] {
+        guard let present = situation.restore else { return [] }
+        return situation.lineage.record.restores.filter {
+            $0.clusterID != present.clusterID && (try? self.keptData(of: $0.clusterID, on: situation.host)) != nil
+        }
+    }
+
+    /// Refuses the approval that a preview has printed, if it was carried out before a later restore.
+    func requireNoEarlierApproval(_ situation: Situation) throws(CommandError) {
+        guard !self.options.beginsNewRestore, self.options.selection.snapshot != nil, self.options.hasFixedTarget,
+            let earlier = self.earlierRestores(situation).last(where: self.options.agree)
+        else { return }
+        throw CommandError(
+            .unsafe,
+            "\(earlier.summary) to this point already, and a later restore has replaced it. Nothing was changed. To go back "
+                + "there again, which discards the writes since, add --new-restore")
+    }
+
     /// Whether this is a `--new-restore` whose earlier attempt was noted, but has not replaced the data of this restore.
     func retriesNewRestore(after restore: RecordedRestore) -> Bool {
         guard self.options.beginsNewRestore, let last = (try? self.io.journal.read())?.restores.last(where: { !$0.isUndo })
