@@ -141,7 +141,7 @@ extension HostRestore {
     func alreadyRestored(to clusterID: String) -> String {
         let condition = self.options.selection.token == nil ? "" : " without --initial-cluster-token"
         return
-            "This host has been restored to cluster \(clusterID) already. To discard its data and go back to the backups, which "
-            + "can lack its last writes, use --new-restore\(condition)."
+            "This host has been restored to cluster \(clusterID) already. To discard its data and go back to the backups, "
+            + "which can lack its last writes, use --new-restore\(condition)."
     }
 }
