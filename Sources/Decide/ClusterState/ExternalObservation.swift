@@ -24,6 +24,9 @@ package struct ExternalObservation: Sendable, Hashable {
     package var election: ElectionObservation?
     /// Why the lease keeps failing to be read or written.
     package var electionFailure: String?
+    /// Whether `restore-host` has made the cluster on this host, and the backup store has yet to record it as its current one.
+    /// It is followed meanwhile, but not backed up.
+    package var isRestoreUnrecorded = false
     /// Nil if the spec names none, or another controller stores them.
     package var hostFiles: HostFileBackup?
     /// Sentences about values that are encrypted at rest: that their keys are in no backup, and what to keep for a KMS.

@@ -21,6 +21,8 @@ extension LiveObserver {
                     observed = restored
                 }
             }
+            let isRestoreUnrecorded = await self.externalTasks?.isRestoreUnrecorded(observed, of: cluster)
+            observed.external?.isRestoreUnrecorded = isRestoreUnrecorded == true
             // On Kubernetes, a directory store may be lost with the operator's pod.
             if let mounts = await self.runtime.volumes(of: ClusterPaths(cluster).cluster)?.controllerMounts {
                 observed.volumes = VolumeObservation()

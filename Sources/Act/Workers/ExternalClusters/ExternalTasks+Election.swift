@@ -18,6 +18,14 @@ struct ElectionState: Sendable {
     var lineage: RestoreLineage?
     /// The ID of the status's cluster when a step last saw that with a quorum, even if the step failed.
     var steppedClusterID: String?
+    /// The status's timeline in the last step that succeeded.
+    var timelineID: String?
+
+    /// Whether a step has found the result of a restore to be the store's current cluster. An undo returns to a cluster that
+    /// may have been that all along, so only a step in its new timeline counts.
+    func hasConfirmed(_ restore: RecordedRestore, in timelineID: String?) -> Bool {
+        self.lineage?.clusterID == restore.clusterID && (!restore.isUndo || self.timelineID == timelineID)
+    }
 }
 
 extension ExternalTasks {
@@ -35,6 +43,10 @@ extension ExternalTasks {
         self.stores.expectStores(of: cluster, paths)
         let (store, candidate) = (paths.backups, self.candidate(cluster, observed))
         let own = candidate.lease
+        let named = cluster.spec.external?.clusterID.flatMap { UInt64($0, radix: 16) }
+        let checksOrigin =
+            observed.external?.isRestoreUnrecorded == true && !cluster.status.isPassive
+            && named != observed.membership?.clusterID
         let input = [
             store.path, "\(own.owner.term) \(own.access)", candidate.role.map { "\($0)" }, own.clusterID, own.timelineID,
             own.rollbackID, candidate.supersedes, candidate.cluster?.description, candidate.storeID,
@@ -44,7 +56,7 @@ extension ExternalTasks {
             waitingAtMost: self.elections.turnTimeout
         ) { last in
             let before = last.flatMap { $0.store == store ? $0 : nil } ?? ElectionState(store: store)
-            let state = (try? await blocking { self.step(before, candidate) }) ?? before
+            let state = (try? await blocking { self.step(before, candidate, checksOrigin: checksOrigin) }) ?? before
             // The lease must follow the claim at once: without it, other hosts take the backups for another cluster's.
             let isUnclaimed = state.election.outcome == .noLease && state.failure == nil
             return (state, .every(isUnclaimed ? .zero : state.election.interval))
@@ -94,11 +106,21 @@ extension ExternalTasks {
         return role
     }
 
-    private func step(_ before: ElectionState, _ candidate: WriterElection.Candidate) -> ElectionState {
+    /// - Parameter checksOrigin: Whether only the journal may have vouched for the cluster. The election lets the holder of the
+    ///   lease back up whichever cluster it has followed.
+    private func step(_ before: ElectionState, _ candidate: WriterElection.Candidate, checksOrigin: Bool) -> ElectionState {
         var state = before
         if candidate.lease.position != nil { state.steppedClusterID = candidate.lease.clusterID }
         do throws(BackupError) {
             let files = try self.stores.files(of: state.store)
+            if checksOrigin, let cluster = candidate.cluster,
+                try StoreRecord.read(of: candidate.lease.owner.cluster, in: files).standing(of: cluster) == .foreign
+            {
+                throw BackupError(
+                    .refused,
+                    "\(files.uri) has the backups of another cluster than the restored one. Give this one its own store or, if "
+                        + "it has replaced that cluster, set spec.external.clusterID: \"\(cluster.clusterID)\"")
+            }
             if let cluster = candidate.cluster, candidate.lease.access == .quorum, cluster.clusterID != state.reportedClusterID
             {
                 // The step reports a store that fails, and the next one tries again.
@@ -108,6 +130,7 @@ extension ExternalTasks {
             }
             try state.election.step(candidate, in: files, at: self.stores.clock.uptime())
             state.lineage = state.election.remembered.flatMap { RestoreJournal.lineage(in: $0, RestoreJournal.files) }
+            state.timelineID = candidate.lease.timelineID
             state.failure = nil
         } catch {
             state.failure = (error.message, (before.failure?.count ?? 0) + 1)
@@ -169,7 +192,23 @@ extension ExternalTasks {
             }
             return (record ?? StoreRecord(), .every(.seconds(5)))
         }
-        return self.records.output.map { ![.unclaimed, .foreign].contains($0.standing(of: other)) } ?? false
+        let pinned = cluster.spec.external.flatMap(cluster.status.pinnedClusterID).flatMap { UInt64($0, radix: 16) }
+        let entries: [RecordedRestore]? = try? await blocking { RestoreJournal.entries(in: RestoreJournal.files) }
+        return RestoreJournal.isInLineage(
+            other, of: pinned.map { String($0, radix: 16) }, self.records.output ?? StoreRecord(),
+            remembered: self.elections.output?.election.remembered, entries: entries ?? [])
+    }
+
+    /// See ``ExternalObservation/isRestoreUnrecorded``.
+    package func isRestoreUnrecorded(_ observed: ObservedCluster, of cluster: EtcdCluster) async -> Bool {
+        let status = cluster.status
+        guard cluster.spec.backup != nil, let followed = status.clusterID else { return false }
+        let id = observed.membership.map { String($0.clusterID, radix: 16) } ?? followed
+        let lacksSnapshot = status.rollbackID == status.timelineID && status.backup.lastSnapshot?.clusterID != status.timelineID
+        guard id != followed || status.rollbackID != nil && lacksSnapshot else { return false }
+        let entries: [RecordedRestore]? = try? await blocking { RestoreJournal.entries(in: RestoreJournal.files) }
+        guard let restore = entries?.last, restore.clusterID == id else { return false }
+        return self.elections.output?.hasConfirmed(restore, in: id == followed ? status.timelineID : nil) != true
     }
 
     /// Releases the lease if this controller holds it, so that a passive host takes over at once. Call it after the last upload.

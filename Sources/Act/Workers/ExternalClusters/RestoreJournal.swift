@@ -12,7 +12,7 @@ package enum RestoreJournal {
     package static var files: any BackupFiles { DirectoryFiles(path: self.directory, disk: OwnerPreservingDisk()) }
 
     /// Oldest first; none if the journal cannot be read, which must not stop the controller. Blocks.
-    private static func entries(in journal: any BackupFiles) -> [RecordedRestore] {
+    static func entries(in journal: any BackupFiles) -> [RecordedRestore] {
         (try? StoreRecord.read(of: self.name, in: journal))?.restores ?? []
     }
 
@@ -38,6 +38,23 @@ package enum RestoreJournal {
         }
     }
 
+    /// Whether a cluster at the endpoints takes the pinned one's place. The store's record decides. Without that, only the
+    /// result of this host's last restore or undo does, if it was made from the pinned cluster.
+    /// - Parameters:
+    ///   - record: Empty if the store is missing or does not respond.
+    ///   - remembered: The record as the election last read it.
+    static func isInLineage(
+        _ other: ClusterFingerprint, of pinned: String?, _ record: StoreRecord, remembered: StoreRecord?,
+        entries: [RecordedRestore]
+    ) -> Bool {
+        let standing = record.standing(of: other)
+        guard standing == .unclaimed else { return standing != .foreign }
+        guard let pinned, entries.last?.clusterID == other.clusterID, remembered?.standing(of: other) != .foreign else {
+            return false
+        }
+        return self.history(of: other.clusterID, among: entries).contains { $0.replacedClusterID == pinned }
+    }
+
     /// The restores that have led to a store's current cluster. The journal is preferred, because it also has those that the
     /// store has missed. Blocks.
     static func lineage(in record: StoreRecord, _ journal: any BackupFiles) -> RestoreLineage? {
@@ -46,7 +63,12 @@ package enum RestoreJournal {
         let (stored, noted) = (self.history(of: id, among: completed), self.history(of: id, among: self.entries(in: journal)))
         // A cluster may have been left and have returned since this host has restored it.
         let isCurrent: Bool
-        if let last = stored.first, last.isByCommand {
+        if let undo = noted.first, undo.isUndo,
+            !completed.contains(where: { $0.clusterID == undo.replacedClusterID || $0.replacedClusterID == id })
+        {
+            // The store has missed both the restore and its undo.
+            isCurrent = true
+        } else if let last = stored.first, last.isByCommand {
             isCurrent = noted.first?.isUndo == last.isUndo
         } else if let undo = noted.first, undo.isUndo {
             let returns = completed.count { $0.clusterID == id && $0.replacedClusterID == undo.replacedClusterID }

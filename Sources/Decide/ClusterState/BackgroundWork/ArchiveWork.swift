@@ -49,7 +49,7 @@ package enum ArchiveWork: Sendable, Hashable {
             self = .stop
             return
         }
-        guard observed.holdsKubernetesData != nil else {
+        guard observed.holdsKubernetesData != nil, observed.external?.isRestoreUnrecorded != true else {
             self = .keep
             return
         }

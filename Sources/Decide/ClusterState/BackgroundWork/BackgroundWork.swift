@@ -71,7 +71,8 @@ package struct BackgroundWork: Sendable, Hashable {
             self.record = ownsStore && observed.runtimeFailure == nil ? .membersAndStore : .members
         }
         self.holdsElection = spec.external != nil && spec.backup != nil
-        self.storesHostFiles = self.holdsElection && ownsStore && !status.isPassive
+        self.storesHostFiles =
+            self.holdsElection && ownsStore && !status.isPassive && observed.external?.isRestoreUnrecorded != true
         self.comparesData = !status.isPassive
         self.refreshedSizes = Self.defragmentationCandidates(of: cluster, observed)
         self.keepsRootPassword =

@@ -102,6 +102,30 @@ struct RestoreJournalTests {
         #expect(try self.lineage(of: "a1", stored: [first, found], noted: [first, undo]) == ["undo", "10m"])
     }
 
+    @Test("Without the store, only the result of this host's last restore or undo is followed")
+    func withoutStore() {
+        let (restore, undo) = (Self.command("b1", replacing: "a1"), Self.command("a1", replacing: "b1", target: "undo"))
+        func follows(
+            _ id: String, from pinned: String, _ entries: [RecordedRestore], record: StoreRecord = StoreRecord(),
+            remembered: StoreRecord? = nil
+        ) -> Bool {
+            RestoreJournal.isInLineage(Self.cluster(id), of: pinned, record, remembered: remembered, entries: entries)
+        }
+        let (own, foreign) = (StoreRecord(current: Self.cluster("a1")), StoreRecord(current: Self.cluster("a1", uid: "u2")))
+        #expect(follows("b1", from: "a1", [restore]) && follows("b1", from: "a1", [restore], remembered: own))
+        #expect(follows("a1", from: "b1", [restore, undo]) && !follows("b1", from: "a1", [restore, undo]))
+        #expect(!follows("f1", from: "a1", [restore]) && !follows("b1", from: "f1", [restore]))
+        #expect(!follows("b1", from: "a1", []) && follows("b1", from: "a1", [], record: own))
+        #expect(!follows("b1", from: "a1", [restore], record: foreign))
+        #expect(!follows("b1", from: "a1", [restore], remembered: foreign))
+    }
+
+    @Test("The lineage has an undo whose restore the store has missed too")
+    func missedUndo() throws {
+        let noted = [Self.command("b1", replacing: "a1"), Self.command("a1", replacing: "b1", target: "undo")]
+        #expect(try self.lineage(of: "a1", stored: [], noted: noted) == ["undo", "latest"])
+    }
+
     @Test("A cluster that returns by itself is not taken for the restore that once made it")
     func returnedCluster() throws {
         let (first, second) = (Self.command("b1", replacing: "a1"), Self.command("c1", replacing: "b1"))

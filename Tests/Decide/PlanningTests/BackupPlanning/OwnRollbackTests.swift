@@ -73,6 +73,32 @@ struct OwnRollbackTests {
         #expect(!self.hasPaged && !self.play.timelines.contains(self.first))
     }
 
+    @Test("While the store is down, it is followed, not backed up, and pages nobody", arguments: [false, true])
+    mutating func withoutStore(isRestarted: Bool) {
+        self.restore(.ownData)
+        if isRestarted { self.play.election = nil }
+        self.play.isRestoreUnrecorded = true
+        self.play.run()
+        let status = self.play.cluster.status
+        #expect(status.clusterID == "8" && status.conditions.has(.available, .true) && !self.hasPaged)
+        #expect(self.play.timelines == [self.first] && !status.conditions.has(.backupReady, .true))
+        self.play.isRestoreUnrecorded = false
+        self.record()
+        self.play.run(for: .seconds(15))
+        #expect(self.play.timelines.contains(status.timelineID) && !self.hasPaged && self.refusal == nil)
+        #expect(self.play.cluster.status.rollbackID == nil)
+    }
+
+    @Test("A standby follows it without a lease")
+    mutating func standbyWithoutStore() {
+        self.play.cluster.status.backup.writer = BackupWriter(uid: "0f3d", term: 0, host: "m2", isPassive: true)
+        self.play.election = nil
+        self.restore(.ownData)
+        self.play.isRestoreUnrecorded = true
+        self.play.run(for: .seconds(30))
+        #expect(self.play.cluster.status.clusterID == "8" && self.play.cluster.status.isPassive && !self.hasPaged)
+    }
+
     @Test("Neither does a second recovery, nor an undo", arguments: [false, true], [false, true])
     mutating func repeated(isUndo: Bool, isBackedUpBetween: Bool) {
         self.play.cluster.spec.backup?.retention = Retention(keepLast: 20)

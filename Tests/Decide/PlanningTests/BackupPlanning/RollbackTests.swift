@@ -18,6 +18,7 @@ struct ExternalPlay {
     var timelineEnd: TimelineEnd?
     var users: UserFingerprint?
     var election: ElectionObservation?
+    var isRestoreUnrecorded = false
     var snapshots: [SnapshotManifest] = []
     var segments: [SegmentSummary] = []
     /// False while snapshots fail to arrive in the store.
@@ -47,6 +48,7 @@ struct ExternalPlay {
         observed.external?.revision = self.revision
         observed.external?.users = self.users
         observed.external?.election = self.election
+        observed.external?.isRestoreUnrecorded = self.isRestoreUnrecorded
         observed.alarms = []
         observed.membership = ObservedMembership(clusterID: self.clusterID, members: [Member(id: 1, name: "m1")])
         let status = StatusResponse(

@@ -41,6 +41,12 @@ extension MembershipRules {
     /// Follows the writer's timeline, so that a takeover continues it.
     mutating func followWriter() -> RuleResult? {
         let election = self.input.observed.external?.election
+        // A standby that has started while the store is down has no lease to follow.
+        if self.status.isPassive, election?.lease == nil, self.isRestoreUnrecorded,
+            let id = self.view.clusterID, String(id, radix: 16) != self.status.clusterID
+        {
+            self.followCluster(id, timelineID: nil, rollbackID: self.status.rollbackID)
+        }
         if election == .pending, self.status.timelineID == nil {
             return self.wait("Reading the backup store's lease.", for: .milliseconds(250))
         }

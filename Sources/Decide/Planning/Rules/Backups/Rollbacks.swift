@@ -44,6 +44,7 @@ extension RuleContext {
     /// Whether the store has yet to show who has made a rollback. Its backups are held meanwhile, and nobody is paged.
     private func awaitsLineage(_ rollback: Rollback) -> Bool {
         guard !rollback.isRecorded, !self.needsUser(rollback) else { return false }
+        if self.isRestoreUnrecorded { return true }
         guard let lineage = self.election?.lease?.lineage else { return self.election == .pending }
         guard lineage.clusterID == self.clusterID(after: rollback) else { return rollback.clusterID == nil }
         return self.input.observed.snapshots == nil && lineage.restores.first?.isByCommand == true

@@ -95,6 +95,9 @@ extension RuleContext {
     /// How long a standby that reaches a quorum needs to take over from a writer that does not, and to be seen renewing.
     private static var takeoverTime: Duration { .seconds(60) }
 
+    /// See ``ExternalObservation/isRestoreUnrecorded``.
+    var isRestoreUnrecorded: Bool { self.input.observed.external?.isRestoreUnrecorded == true }
+
     /// Whether the members in reach have no leader, and no other protected host may reach a quorum among the rest.
     var isExternalQuorumLost: Bool {
         guard self.isLeaderless else { return false }

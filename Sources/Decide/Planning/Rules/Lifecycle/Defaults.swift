@@ -111,7 +111,7 @@ extension RuleContext {
         }
     }
 
-    var withholdsBackups: Bool { self.spec.encryptionRefusal(self.status) != nil }
+    var withholdsBackups: Bool { self.spec.encryptionRefusal(self.status) != nil || self.isRestoreUnrecorded }
 }
 
 extension SnapshotManifest {
