@@ -44,6 +44,16 @@ import Testing
         try log.close()
     }
 
+    private func setIndex(_ index: UInt8, of path: String) throws {
+        let database = try BoltDatabase.open(path, disk: self.disk)
+        let transaction = try database.begin()
+        for (key, value) in [("consistent_index", index), ("term", 2)] {
+            try transaction.put(Array(key.utf8), [0, 0, 0, 0, 0, 0, 0, value], in: Array("meta".utf8))
+        }
+        try transaction.commit()
+        try database.close()
+    }
+
     private func restore(_ sources: String..., to target: RestoreTarget = .latest) throws(RecoveryError) -> RestoreReport {
         try Restore.run(RestoreRequest(from: sources, to: "/new", target: target, bump: .by(0)), disk: self.disk)
     }
@@ -98,15 +108,29 @@ import Testing
         try self.writeRestoredMember()
         #expect(try self.restore("/m/member/snap/db", "/m/member/wal").revision == 5)
         try self.disk.deleteTree("/new")
-        let database = try BoltDatabase.open("/m/member/snap/db", disk: self.disk)
-        let transaction = try database.begin()
-        for (key, value) in [("consistent_index", index), ("term", 2)] {
-            try transaction.put(Array(key.utf8), [0, 0, 0, 0, 0, 0, 0, value], in: Array("meta".utf8))
-        }
-        try transaction.commit()
-        try database.close()
+        try self.setIndex(index, of: "/m/member/snap/db")
         let error = #expect(throws: RecoveryError.self) { try self.restore("/m/member/snap/db", "/m/member/wal") }
         #expect(error?.code == .refused && error?.what.contains("begins with a restore") == true)
+    }
+
+    @Test("A snapshot of the earlier cluster is to be left out, and what it costs otherwise is reported")
+    func forcedEarlierSnapshot() throws {
+        try self.writeRestoredMember()
+        let database = "/m/member/snap/db"
+        try self.disk.writeAndSync(try self.disk.contents(of: database), to: "/old.db")
+        try self.setIndex(90, of: "/old.db")
+        // The member's database gets revision 5.
+        #expect(try self.restore("/m").omitted == [])
+        try self.disk.remove(database)
+        try self.disk.writeAndSync(try self.disk.contents(of: "/new/member/snap/db"), to: database)
+        var request = RestoreRequest(from: ["/m", "/old.db"], to: "/forced", bump: .by(0))
+        let error = #expect(throws: RecoveryError.self) { try Restore.run(request, disk: self.disk) }
+        #expect(error?.file == "/old.db" && error?.what.contains("repeat the command without this file") == true)
+        request.allowsForeignSources = true
+        let report = try Restore.run(request, disk: self.disk)
+        #expect(report.revision == 4 && report.choices.first?.contains("is not replayed") == true)
+        #expect(report.omitted.contains("revision 5 is not restored, although \(database) reaches revision 5"))
+        #expect(report.omitted.contains { $0.hasPrefix("entries up to 3 of /m/member/wal are not replayed") })
     }
 
     @Test("A revision from before the restore comes from the database, not from the WAL")

@@ -123,19 +123,26 @@ extension HistoryPart {
         return try self.findEarlierData() == nil
     }
 
-    /// Refuses a snapshot that may be from before the restore with which the WAL begins, such as the one that was restored. It
-    /// can have the same members, but its index counts the entries of another WAL, so a replay would skip writes.
-    func checkSnapshotsFollowRestore() throws(RecoveryError) {
+    /// Whether a snapshot may be from before the restore with which the WAL begins, such as the one that was restored. It can
+    /// have the same members, but its index counts the entries of another WAL, so a replay would skip writes.
+    func mayPrecedeRestore(_ database: DatabaseSummary) throws(RecoveryError) -> Bool {
         let isRestored = self.evidence.logFacts.contains { if case .restore? = $0.origin { true } else { false } }
-        guard isRestored, !self.input.allowsForeignSources, let entries = self.entries, let log = self.firstLog else { return }
-        for database in self.evidence.databases where !self.evidence.cataloged.contains(database.source) {
-            guard [.snapshot, .database].contains(self.evidence.sources[database.source].kind) else { continue }
-            if database.index <= entries.upperBound, try !self.lacksLoggedWrites(database) { continue }
+        guard isRestored, let entries = self.entries, self.firstLog != nil, !self.evidence.cataloged.contains(database.source),
+            [.snapshot, .database].contains(self.evidence.sources[database.source].kind)
+        else { return false }
+        if database.index > entries.upperBound { return true }
+        return try self.lacksLoggedWrites(database)
+    }
+
+    /// Refuses a snapshot for which ``mayPrecedeRestore(_:)`` holds.
+    func checkSnapshotsFollowRestore() throws(RecoveryError) {
+        guard !self.input.allowsForeignSources, let log = self.firstLog else { return }
+        for database in self.evidence.databases where try self.mayPrecedeRestore(database) {
             throw RecoveryError(
                 .refused, database.file.path,
                 "\(log.directory) begins with a restore, and does not show that this file was saved after it. If it was saved "
-                    + "before, the WAL cannot continue it. Give a later snapshot, or this file alone; --allow-foreign-sources "
-                    + "uses both anyway")
+                    + "before, it is of the earlier cluster: repeat the command without this file, or with a later snapshot. "
+                    + "This file alone restores none of the WAL's writes, and --allow-foreign-sources may lose them too")
         }
     }
 

@@ -12,6 +12,20 @@ struct BuiltState {
     var bumpEvidence: RevisionBump.Evidence
     /// Whether the only source is a snapshot file, and nothing was replayed or rolled back.
     let isUnchangedSnapshot: Bool
+
+    /// Records as a loss that the latest point ends below a revision of one of the part's databases.
+    fileprivate func reportingLaterRevisions(in part: HistoryPart) -> BuiltState {
+        guard self.report.target == .latest, part.backups?.endEntry == nil,
+            let highest = part.evidence.databases.max(by: { $0.revision < $1.revision }),
+            highest.revision > self.report.revision
+        else { return self }
+        let (first, last) = (self.report.revision + 1, highest.revision)
+        let lost = first == last ? "revision \(last) is" : "revisions \(first) to \(last) are"
+        var built = self
+        built.report.omit("\(lost) not restored, although \(highest.file.path) reaches revision \(last)")
+        built.bumpEvidence.highestSeen = max(built.bumpEvidence.highestSeen, last)
+        return built
+    }
 }
 
 /// Copies the base of a ``HistoryPart``, replays its WAL up to a target, and checks both the sources and the result.
@@ -39,6 +53,10 @@ struct StateBuilder {
     /// If it fails, the partial copy is removed. A damaged database among the user's files is left to ``Salvage``.
     /// - Parameter target: Not a deletion, which ``HistoryReader`` turns into a revision.
     static func build(_ target: RestoreTarget, from part: HistoryPart) throws(RecoveryError) -> BuiltState {
+        try Self.buildOrSalvage(target, part).reportingLaterRevisions(in: part)
+    }
+
+    private static func buildOrSalvage(_ target: RestoreTarget, _ part: HistoryPart) throws(RecoveryError) -> BuiltState {
         // Without a WAL, an older database would take the place of one that cannot be opened, and nothing would fail.
         if target == .latest, part.log == nil, let finding = part.evidence.unreadable.first,
             let salvage = Salvage(after: RecoveryError(finding), to: target, in: part)
@@ -80,7 +98,7 @@ struct StateBuilder {
                 return nil
             }
             defer { if case .replica = part.backups?.base { try? part.disk.remove(part.replicaCopy) } }
-            return try builder.build(from: [base])
+            return try builder.build(from: [base]).reportingLaterRevisions(in: part)
         }
     }
 
@@ -371,6 +389,7 @@ struct StateBuilder {
                 self.report.usesBuiltDatabase
                 ? "it was built and checked earlier" : "the newest database at or before the target"
             self.report.choices.append("\(start), entry \(database.index): \(why)")
+            if base.database != self.evidence.built { try self.describeForeignBase(database, replays: base.replays) }
         } else {
             self.report.choices.append("it starts from an empty store: the WAL begins at entry 1")
         }
@@ -400,6 +419,19 @@ struct StateBuilder {
         self.describe(outcome, last, commit: log.commit)
         try self.describeTime(outcome.requestID, last: last)
         return true
+    }
+
+    /// Reports the entries that are skipped because the index of a base may count those of an earlier cluster.
+    private mutating func describeForeignBase(_ database: DatabaseSummary, replays: Bool) throws(RecoveryError) {
+        guard self.part.input.allowsForeignSources, let log = self.part.log, let last = self.part.entries?.upperBound,
+            try self.part.mayPrecedeRestore(database)
+        else { return }
+        let path = self.evidence.logs[log.log].facts.directory
+        // The choice of the WAL comes first.
+        if !replays { self.report.choices[0] = "the WAL of \(path) is not replayed: it ends at entry \(last)" }
+        self.report.omit(
+            "entries up to \(min(last, database.index)) of \(path) are not replayed. Their writes are lost if "
+                + "\(database.file.path) was saved before the restore with which that WAL begins: then leave it out")
     }
 
     /// The follower's database, if the replay can continue that.
