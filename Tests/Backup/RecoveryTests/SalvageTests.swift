@@ -179,6 +179,28 @@ import Testing
         #expect(report.salvage?.endsAfter == report.revision)
     }
 
+    /// The lost transaction may have enabled it.
+    @Test func disabledAuthenticationIsReportedIfItsPageMayBeOutOfDate() throws {
+        func warns(_ source: String, without page: Int) throws -> Bool {
+            let report = try Self.restore([source], on: self.disk { Self.zero(page, in: &$0) }, allowsLoss: true)
+            return report.omitted.contains { $0.contains("DISABLED") }
+        }
+        #expect(try warns(AgedMember.database, without: self.pages.root))
+        #expect(try warns(AgedMember.database, without: self.pages.newerMeta))
+        #expect(try !warns(AgedMember.path, without: self.pages.root))
+        #expect(try !warns(AgedMember.database, without: self.pages.leaves[5].page))
+    }
+
+    @Test func theRefusalOfAMissingWALNamesTheFlagThatAcceptsIt() throws {
+        let disk = try self.disk { _ in }
+        try disk.deleteTree("\(AgedMember.path)/member/wal")
+        let error = #expect(throws: RecoveryError.self) { try Self.restore(on: disk) }
+        #expect(error?.what.contains("WAL is not here") == true && error?.what.contains("--allow-damaged-log") == true)
+        var request = RestoreRequest(from: [AgedMember.path], to: "/new")
+        request.allowsDamagedLog = true
+        #expect(try Restore.run(request, disk: disk).omitted.contains { $0.contains("has no WAL") })
+    }
+
     @Test func theReportNamesTheLostRevisionsAndWhatBecameOfUsers() throws {
         let place = try #require(self.pages.leaves.firstIndex { $0.revision > self.member.compactRevision + 10 })
         let disk = try self.disk { bytes in

@@ -263,8 +263,8 @@ struct RestoreEvidence {
         throw RecoveryError(
             .refused, source.path,
             "this member's WAL is not here, and only the WAL has the latest writes. Add the directory that etcd "
-                + "had as --wal-dir: --from \(shellQuoted(source.path)) --from WAL_DIR. To restore without it, give only the "
-                + "database: --from \(shellQuoted(source.database?.path ?? "\(source.path)/member/snap/db"))")
+                + "had as --wal-dir: --from \(shellQuoted(source.path)) --from WAL_DIR. If the WAL is lost, "
+                + "--allow-damaged-log restores without it (in a spec: allowDamagedLog)")
     }
 
     /// Refuses sources of different clusters. A log names its cluster in its metadata, a database lists its members.

@@ -79,10 +79,27 @@ struct Salvage {
         return meta.consistentIndex < entries.lowerBound || !hasOwnLog
     }
 
+    private func isNewest(_ state: DamagedDatabase.State, of damaged: DamagedDatabase) -> Bool {
+        damaged.hasNewestState && state.meta.consistentIndex == damaged.lastEntry
+    }
+
+    /// Warns if authentication is disabled in the result only by the word of a state that may be out of date.
+    /// - Parameter isPlaced: Whether the WAL was replayed from that state's entry.
+    private func checkAuthentication(
+        of built: inout BuiltState, from state: DamagedDatabase.State?, of damaged: DamagedDatabase, isPlaced: Bool
+    ) {
+        guard let state, state.hasUsersWithoutAuthentication, !built.report.isAuthEnabled else { return }
+        let hasSoundLog = self.part.log.map { self.part.evidence.logs[$0.log].stretch.damage == nil } ?? false
+        if isPlaced, hasSoundLog || self.isNewest(state, of: damaged) { return }
+        built.report.omit(
+            "authentication is DISABLED, according to a page that may be out of date: if it was enabled, check the users, and "
+                + "run etcdctl auth enable before clients can connect")
+    }
+
     /// Whether a state, with the WAL, has all entries that the database is known to have applied.
     private func continues(_ state: DamagedDatabase.State, of damaged: DamagedDatabase) -> Bool {
         let index = state.meta.consistentIndex
-        if damaged.hasNewestState, index == damaged.lastEntry { return true }
+        if self.isNewest(state, of: damaged) { return true }
         return self.part.entries.map { $0.lowerBound <= index + 1 && $0.upperBound >= damaged.lastEntry } ?? false
     }
 
@@ -125,6 +142,7 @@ struct Salvage {
             guard let method = try repair.run(into: scratch) else { return nil }
             var built = try self.build(on: scratch, in: self.part)
             built.report.choices.insert("\(self.file.path) is damaged, and was repaired without loss: \(method)", at: 0)
+            self.checkAuthentication(of: &built, from: repair.state, of: repair.damaged, isPlaced: true)
             return self.isComplete(built, repair.damaged) ? built : nil
         } catch  where error.code == .damaged && !error.needsVerification {
             return nil
@@ -158,6 +176,7 @@ struct Salvage {
         if !self.isComplete(built, damaged), report.endsAfter == nil { report.endsAfter = report.compactRevision }
         built.report.choices.insert("\(self.file.path) is damaged, and what is readable of it was salvaged", at: 0)
         for sentence in report.sentences { built.report.omit(sentence) }
+        self.checkAuthentication(of: &built, from: isPlaced ? state : damaged.newestState, of: damaged, isPlaced: isPlaced)
         built.report.salvage = report
         // Clients may have seen the revisions that are lost.
         built.bumpEvidence.hasMajority = false

@@ -83,3 +83,11 @@ struct SalvagedBuckets {
         return ["authentication was enabled, but the user root is lost, \(remedy)"]
     }
 }
+
+extension DamagedDatabase.State {
+    /// Whether it has users, and says that authentication is disabled.
+    var hasUsersWithoutAuthentication: Bool {
+        let flag = self.buckets["auth"]?[Array("authEnabled".utf8)]
+        return self.buckets["authUsers"]?.isEmpty == false && flag != [1] && (flag != nil || !self.damaged.contains("auth"))
+    }
+}
