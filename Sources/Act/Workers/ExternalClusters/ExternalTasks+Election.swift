@@ -207,7 +207,7 @@ extension ExternalTasks {
         let lacksSnapshot = status.rollbackID == status.timelineID && status.backup.lastSnapshot?.clusterID != status.timelineID
         guard id != followed || status.rollbackID != nil && lacksSnapshot else { return false }
         let entries: [RecordedRestore]? = try? await blocking { RestoreJournal.entries(in: RestoreJournal.files) }
-        guard let restore = entries?.last, restore.clusterID == id else { return false }
+        guard let restore = entries?.last(where: { $0.clusterID == id }) else { return false }
         return self.elections.output?.hasConfirmed(restore, in: id == followed ? status.timelineID : nil) != true
     }
 

@@ -15,7 +15,8 @@ struct BuiltState {
 
     /// Records as a loss that the latest point ends below a revision of one of the part's databases.
     fileprivate func reportingLaterRevisions(in part: HistoryPart) -> BuiltState {
-        guard self.report.target == .latest, part.backups?.endEntry == nil,
+        // A salvage reports its own end: the revision of a damaged database may be wrong.
+        guard self.report.target == .latest, self.report.salvage == nil, part.backups?.endEntry == nil,
             let highest = part.evidence.databases.max(by: { $0.revision < $1.revision }),
             highest.revision > self.report.revision
         else { return self }
@@ -23,7 +24,6 @@ struct BuiltState {
         let lost = first == last ? "revision \(last) is" : "revisions \(first) to \(last) are"
         var built = self
         built.report.omit("\(lost) not restored, although \(highest.file.path) reaches revision \(last)")
-        built.bumpEvidence.highestSeen = max(built.bumpEvidence.highestSeen, last)
         return built
     }
 }

@@ -62,7 +62,7 @@ package struct SalvageReport: Sendable, Hashable {
             guard let count = self.suspectCounts[reason] else { continue }
             let examples = self.suspects.lazy.filter { $0.reason == reason }.prefix(3).map { KeyText.printable($0.keys.start) }
             let names = examples.joined(separator: ", ") + (count > examples.count ? ", …" : "")
-            lines.append("\(self.explanation(of: reason)): \(count) (\(names))")
+            lines.append("\(self.explanation(of: reason)): \(count)" + (examples.isEmpty ? "" : " (\(names))"))
         }
         let count = self.suspectCounts.values.reduce(0, +)
         if count > 0 {

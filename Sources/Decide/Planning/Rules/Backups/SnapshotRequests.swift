@@ -71,7 +71,7 @@ extension BackupRules {
     /// Tells each pending request what it waits for.
     mutating func explainPendingSnapshots() {
         for request in self.openSnapshots {
-            let unrecorded = self.isRestoreUnrecorded ? "waiting for the backup store to record the restore" : nil
+            let unrecorded = self.isRestoreUnrecorded ? "waiting for the backup store to confirm the restore" : nil
             let obstacle = self.blocked.first { $0.action == "Snapshot \(request.metadata.name)" }?.reason ?? unrecorded
             let standby = self.status.isPassive ? "waiting to see whether the writer of the backups is still running" : nil
             let isWithoutQuorum = !self.view.isServing && self.status.clusterID != nil
