@@ -1,5 +1,6 @@
 internal import Backups
 package import Platform
+internal import Resources
 
 /// The last revision of a cluster, and the last entry of its WAL archive, as the controller observed them; 0 if unknown.
 package struct ObservedPosition: Sendable, Hashable {

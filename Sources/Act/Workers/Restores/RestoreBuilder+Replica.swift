@@ -2,6 +2,7 @@ internal import Backups
 internal import ClusterState
 internal import Platform
 internal import Recovery
+internal import Resources
 
 extension RestoreBuilder {
     /// What is left without the source's store: a standby can still be promoted from a replica that was not revoked.

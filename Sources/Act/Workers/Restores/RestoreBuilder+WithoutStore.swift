@@ -2,6 +2,7 @@ internal import Backups
 internal import ClusterState
 internal import Platform
 internal import Recovery
+internal import Resources
 
 /// A restore needs a backup store that does not respond.
 struct StoreUnavailableError: Error, CustomStringConvertible {

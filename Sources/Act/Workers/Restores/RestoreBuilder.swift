@@ -2,6 +2,7 @@ internal import Backups
 internal import ClusterState
 internal import Platform
 internal import Recovery
+internal import Resources
 internal import Runtimes
 internal import WALArchive
 

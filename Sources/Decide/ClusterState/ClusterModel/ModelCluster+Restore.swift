@@ -1,5 +1,6 @@
 internal import Backups
 internal import Platform
+internal import Resources
 internal import Runtimes
 
 // Restores in the model. It keeps no keys, no times and no archive: every target but a revision means the newest data.
