@@ -177,6 +177,12 @@ struct RebuiltBaseTests {
         let origin = try #require(StoredOrigin(decoding: bytes, of: "origin.json", timelineID: "b76f2268de80196d").origin)
         #expect(origin.parent.hashKV != nil && origin.storageVersion == "3.5" && StoredOrigin.encoded(origin) == bytes)
         #expect(StoredOrigin(decoding: bytes, of: "origin.json", timelineID: "1").origin == nil)
+
+        let host = Array(
+            TemporaryDirectory.readText(Repository.path("Tests/Project/EndToEndTests/Stored/dd9e9a1.origin.json")).utf8)
+        let external = try #require(StoredOrigin(decoding: host, of: "origin.json", timelineID: "6b42ba80b61ca3d4").origin)
+        #expect(external.external?.isToEnd == false && external.baseEntry == 1_000_000_006)
+        #expect(StoredOrigin.encoded(external) == host)
     }
 }
 

@@ -261,6 +261,17 @@ import WALArchive
         #expect(try Restore.resolve(request, disk: RealDisk()).revision == 6)
     }
 
+    @Test("Entries that only a restore has kept lead to the next timeline, and do not count as committed")
+    func restoredEntries() throws {
+        let directory = try TemporaryDirectory()
+        _ = try self.load("c7d3e19", in: directory)
+        var request = RestoreRequest(from: ["\(directory.path)/bucket"], to: "\(directory.path)/out")
+        #expect(try Restore.resolve(request, disk: RealDisk()).revision == 1_000_000_718)
+        request.timeline = "e7599f338c8f30d8"
+        let earlier = try Restore.resolve(request, disk: RealDisk())
+        #expect(earlier.revision == 416 && earlier.notes.contains { $0.hasPrefix("entries 416 to 423 are kept") })
+    }
+
     @Test("A lost manifest and a lost segment of another timeline do not fail every restore")
     func unrelatedLosses() throws {
         let (directory, disk) = (try TemporaryDirectory(), RealDisk())
