@@ -59,6 +59,9 @@ struct SkippedStoreTests {
         input.cluster.status.backup.lastSnapshot = old
         let ready = decide(input).status.conditions[.backupReady]
         #expect(ready?.status == .false && ready?.reason == "NoSnapshot")
+        // A controller that has lost its state does not know whether there is any.
+        input.cluster.status.backup.lastSnapshot = nil
+        #expect(decide(input).status.conditions[.backupReady]?.reason == "StoreUnavailable")
     }
 
     @Test("A controller that has never listed the store previews the survivor, and fails at once if that is not enough")

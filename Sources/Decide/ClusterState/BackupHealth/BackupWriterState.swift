@@ -115,7 +115,10 @@ package struct BackupWriterState {
             return BackupFinding(.noSnapshot, "Every snapshot predates \(start)\(effect)")
         }
         guard let last = self.status.backup.lastSnapshot else {
-            return BackupFinding(.noSnapshot, "There is no snapshot yet.")
+            guard self.observed.snapshots == nil, let trouble = self.observed.storeTrouble else {
+                return BackupFinding(.noSnapshot, "There is no snapshot yet.")
+            }
+            return BackupFinding(.storeUnavailable, trouble.error.message)
         }
         if let due = self.overdueSnapshot {
             return BackupFinding(

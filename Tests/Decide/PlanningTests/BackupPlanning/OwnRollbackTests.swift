@@ -99,6 +99,20 @@ struct OwnRollbackTests {
         #expect(self.play.cluster.status.clusterID == "8" && self.play.cluster.status.isPassive && !self.hasPaged)
     }
 
+    @Test("A standby leaves a restore from a timeline without a snapshot to the writer")
+    mutating func standbyWithoutSnapshot() {
+        let writer = BackupWriter(uid: "0f3d", term: 0, host: "m2", isPassive: true)
+        self.play.cluster.status.backup.writer = writer
+        let parameters = ["revision": "5", "snapshot": "s", "timeline": "b", RecordedRestore.parentTimeline: "b"]
+        self.replace(with: 8, target: "any", parameters.merging([RecordedRestore.endOfBackups: "true"]) { $1 })
+        var lease = ElectionObservation.Lease(writer)
+        lease.clusterID = "8"
+        lease.lineage = RestoreLineage(clusterID: "8", restores: self.restores)
+        self.play.election = .elected(lease)
+        self.play.run(for: .seconds(30))
+        #expect(self.play.cluster.status.clusterID == "8" && self.play.cluster.status.isPassive && !self.hasPaged)
+    }
+
     @Test("Neither does a second recovery, nor an undo", arguments: [false, true], [false, true])
     mutating func repeated(isUndo: Bool, isBackedUpBetween: Bool) {
         self.play.cluster.spec.backup?.retention = Retention(keepLast: 20)

@@ -47,7 +47,11 @@ extension RuleContext {
         if self.isRestoreUnrecorded { return true }
         guard let lineage = self.election?.lease?.lineage else { return self.election == .pending }
         guard lineage.clusterID == self.clusterID(after: rollback) else { return rollback.clusterID == nil }
-        return self.input.observed.snapshots == nil && lineage.restores.first?.isByCommand == true
+        guard let restore = lineage.restores.first, restore.isByCommand else { return false }
+        guard let listing = self.input.observed.snapshots else { return true }
+        // A standby lists no WAL archives, so only the writer can judge a restore from a timeline without a snapshot.
+        guard self.status.isPassive, let parent = restore.parameters[RecordedRestore.parentTimeline] else { return false }
+        return !(listing.snapshots + listing.others).contains { $0.labels.clusterID == parent }
     }
 
     private func lastRollback(lineage: RestoreLineage?) -> Rollback? {
