@@ -181,7 +181,7 @@ public enum FuzzTarget: String, CaseIterable, Sendable {
                 try? transaction.remove([round], in: name)
             }
             _ = try? transaction.createBucketIfMissing([7, round])
-            do { try transaction.commit() } catch { transaction.rollback() }
+            try? transaction.commit()
         }
         try? database.defragment(transactionKeys: 50)
         try? database.close()
