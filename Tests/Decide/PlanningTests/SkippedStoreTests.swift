@@ -61,6 +61,7 @@ struct SkippedStoreTests {
         #expect(ready?.status == .false && ready?.reason == "NoSnapshot")
         // A controller that has lost its state does not know whether there is any.
         input.cluster.status.backup.lastSnapshot = nil
+        input.observed.storeTrouble?.since = input.now - .seconds(10)
         #expect(decide(input).status.conditions[.backupReady]?.reason == "StoreUnavailable")
     }
 

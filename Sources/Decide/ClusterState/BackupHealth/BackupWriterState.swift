@@ -115,7 +115,10 @@ package struct BackupWriterState {
             return BackupFinding(.noSnapshot, "Every snapshot predates \(start)\(effect)")
         }
         guard let last = self.status.backup.lastSnapshot else {
-            guard self.observed.snapshots == nil, let trouble = self.observed.storeTrouble else {
+            // The first listing of a store that responds may take a moment too.
+            guard self.observed.snapshots == nil, let trouble = self.observed.storeTrouble,
+                trouble.since.map({ self.now - $0 >= .seconds(5) }) == true
+            else {
                 return BackupFinding(.noSnapshot, "There is no snapshot yet.")
             }
             return BackupFinding(.storeUnavailable, trouble.error.message)
