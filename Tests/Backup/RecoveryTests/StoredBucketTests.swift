@@ -265,10 +265,11 @@ import WALArchive
     func restoredEntries() throws {
         let directory = try TemporaryDirectory()
         _ = try self.load("c7d3e19", in: directory)
+        let reader = DecodingDisk(RealDisk(), keyring: Keyring(remedy: ""), scratch: "\(directory.path)/scratch")
         var request = RestoreRequest(from: ["\(directory.path)/bucket"], to: "\(directory.path)/out")
-        #expect(try Restore.resolve(request, disk: RealDisk()).revision == 1_000_000_718)
+        #expect(try Restore.resolve(request, disk: reader).revision == 1_000_000_718)
         request.timeline = "e7599f338c8f30d8"
-        let earlier = try Restore.resolve(request, disk: RealDisk())
+        let earlier = try Restore.resolve(request, disk: reader)
         #expect(earlier.revision == 416 && earlier.notes.contains { $0.hasPrefix("entries 416 to 423 are kept") })
     }
 
