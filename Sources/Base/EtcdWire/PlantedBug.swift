@@ -16,6 +16,8 @@ package enum PlantedBug: String, Sendable, Hashable, CaseIterable {
     case readsLocally, repeatsRequestIDs, ignoresInputWhileApplying, runsTimersBeforeInput
     // The store
     case compactsTooMuch, membersDiffer, forgetsDeletions, deletesWithoutPrevious
+    // The cache of the key index
+    case ignoresIndexStamp, keepsIndexCacheAfterCompaction
     // Watches
     case watchSkipsOnResume, watchRepeatsOnResume, tellsProgressEarly, watchesLostWithSnapshot
     // The controller

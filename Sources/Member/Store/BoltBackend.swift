@@ -1,4 +1,5 @@
 package import EtcdFiles
+internal import EtcdWire
 
 /// A backend in a bbolt file, as etcd's own. Changes pile up in one transaction, which reads what it has changed itself,
 /// until whoever owns the store commits it.
@@ -10,8 +11,13 @@ package final class BoltBackend: Backend {
     /// What was put or removed since the last commit: how many rows, and their bytes.
     package private(set) var changes = 0
     package private(set) var changedBytes = 0
+    /// Bytes of the pages that removals have changed since the last commit. One key of 17 bytes can change a megabyte.
+    package private(set) var rewrittenBytes = 0
     /// Bytes of all rows that were committed since the backend was opened.
     package private(set) var committedBytes = 0
+
+    /// The saved ``IndexImage`` that fits the rows. Each commit records it, until a row is removed that is newer than it.
+    package var indexStamp: IndexStamp?
 
     /// Set while the file is copied.
     var changed: ChangedKeys?
@@ -53,6 +59,7 @@ package final class BoltBackend: Backend {
 
     /// Commits all changes, together or not at all. They are durable on return, unless the database defers its syncs.
     package func commit() throws(StoreError) {
+        self.transaction.stamp = self.indexStamp?.id ?? 0
         do throws(BoltError) {
             try self.transaction.commit()
             self.transaction = try self.database.begin()
@@ -64,6 +71,7 @@ package final class BoltBackend: Backend {
         self.committedBytes += self.changedBytes
         self.changes = 0
         self.changedBytes = 0
+        self.rewrittenBytes = 0
     }
 
     /// Forgets what was not committed. A store that has made those changes must not be used again.
@@ -73,6 +81,7 @@ package final class BoltBackend: Backend {
         try self.openBuckets()
         self.changes = 0
         self.changedBytes = 0
+        self.rewrittenBytes = 0
     }
 
     /// Forgets what was not committed, and writes the free pages down; see ``BoltWriteTransaction/savesFreelist``.
@@ -81,6 +90,9 @@ package final class BoltBackend: Backend {
         self.transaction.savesFreelist = true
         try self.commit()
     }
+
+    /// The ``IndexStamp/id`` in the last commit; 0 for none.
+    package var committedStamp: UInt64 { self.database.stamp }
 
     package func yieldMemory() { self.database.yieldMemory() }
 
@@ -173,8 +185,15 @@ package final class BoltBackend: Backend {
     }
 
     package func remove(_ key: [UInt8], in bucket: Bucket) throws(StoreError) {
+        if bucket == .key, let stamp = self.indexStamp, unsafe RowID(key.span.bytes)?.main ?? .max > stamp.revision,
+            !planted(.keepsIndexCacheAfterCompaction)
+        {
+            self.indexStamp = nil
+        }
         self.note(key, key.count, in: bucket)
+        let copied = self.transaction.copiedBytes
         do throws(BoltError) { try self.buckets[bucket.place].remove(key) } catch { throw .fatal(error.description) }
+        self.rewrittenBytes += self.transaction.copiedBytes - copied
     }
 
     private func note(_ key: [UInt8], _ bytes: Int, in bucket: Bucket) {

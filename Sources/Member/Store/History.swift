@@ -29,12 +29,13 @@ struct Current: Sendable, Hashable {
 
 /// What is known of one key without its values: which rows it has, oldest first, and what it is now.
 struct History: Sendable {
-    private(set) var older: [RowID] = []
+    private(set) var older: [RowID]
     private(set) var latest: RowID
     /// Nil when the key is deleted.
     private(set) var current: Current?
 
-    init(_ id: RowID, _ current: Current?) {
+    init(_ id: RowID, _ current: Current?, after older: [RowID] = []) {
+        self.older = older
         self.latest = id
         self.current = current
     }

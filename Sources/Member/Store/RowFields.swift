@@ -38,14 +38,14 @@ struct RowFields {
         }
     }
 
-    private static func length(_ bytes: RawSpan, _ offset: inout Int) -> Range<Int>? {
+    static func length(_ bytes: RawSpan, _ offset: inout Int) -> Range<Int>? {
         guard let length = self.varint(bytes, &offset), length <= UInt64(bytes.byteCount - offset) else { return nil }
         let range = offset..<(offset + Int(length))
         offset = range.upperBound
         return range
     }
 
-    private static func varint(_ bytes: RawSpan, _ offset: inout Int) -> UInt64? {
+    static func varint(_ bytes: RawSpan, _ offset: inout Int) -> UInt64? {
         var value: UInt64 = 0
         var shift: UInt64 = 0
         while offset < bytes.byteCount, shift < 70 {

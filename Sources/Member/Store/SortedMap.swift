@@ -59,6 +59,22 @@ struct SortedMap<Key: Comparable, Value> {
         if self.chunks[chunk].keys.count > Self.chunkLimit { self.split(chunk, at: slot) }
     }
 
+    /// Adds a key after all others, without a search.
+    /// - Returns: False, and changes nothing, if the key does not come after them.
+    mutating func append(_ key: Key, _ value: Value) -> Bool {
+        let last = self.chunks.count - 1
+        if last >= 0, key <= self.chunks[last].keys[self.chunks[last].keys.count - 1] { return false }
+        if last < 0 || self.chunks[last].keys.count >= Self.chunkLimit {
+            self.chunks.append(Chunk(keys: [], values: []))
+            self.chunks[last + 1].keys.reserveCapacity(Self.chunkLimit)
+            self.chunks[last + 1].values.reserveCapacity(Self.chunkLimit)
+        }
+        self.chunks[self.chunks.count - 1].keys.append(key)
+        self.chunks[self.chunks.count - 1].values.append(value)
+        self.count += 1
+        return true
+    }
+
     @discardableResult
     mutating func remove(_ key: Key) -> Value? {
         guard let chunk = self.chunk(for: key) else { return nil }

@@ -56,6 +56,20 @@ extension Store {
         while self.isCompacting { try self.compactionStep(limit: Compaction.batch) }
     }
 
+    /// Drops from a saved index what has been compacted since, so that it names no row that the backend lacks. A compaction that
+    /// is under way continues with the removal of those rows.
+    mutating func compactIndex() {
+        let revision = self.compactRevision
+        var (next, dropped): (Key?, [RowID]) = (nil, [])
+        repeat {
+            next = self.index.filterSome(from: next) { _, history in history.compact(at: revision, dropped: &dropped) }
+            if self.compaction == nil { dropped.removeAll(keepingCapacity: true) }
+        } while next != nil
+        dropped.sort { $0.precedes($1) }
+        self.compaction?.dropped = dropped
+        self.compaction?.isIndexDone = true
+    }
+
     private mutating func stepCompaction(_ limit: Int) throws(StoreError) {
         guard var compaction = self.compaction else { return }
         // Held twice, its rows would be copied at each change.

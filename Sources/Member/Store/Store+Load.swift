@@ -2,11 +2,13 @@ internal import EtcdWire
 
 extension Store {
     /// Reads all that is kept in memory from the backend, and what etcd writes into every backend it opens, where it lacks.
-    mutating func load(uptime: Duration) throws(StoreError) {
+    /// - Parameter saved: Of the ``IndexImage`` whose index it has, if any.
+    mutating func load(uptime: Duration, after saved: (revision: Int64, compactRevision: Int64)?) throws(StoreError) {
         self.appliedIndex = try self.number(Meta.consistentIndex, in: .meta) ?? 0
         self.appliedTerm = try self.number(Meta.term, in: .meta) ?? 0
-        try self.loadRows()
+        try self.loadRows(after: saved?.revision)
         try self.loadCompaction()
+        if let saved, saved.compactRevision < self.compactRevision { self.compactIndex() }
         try self.loadAllButKeys(uptime: uptime)
     }
 
@@ -21,15 +23,18 @@ extension Store {
 
     /// Builds the index: rows come in the order in which they were made. A row without bytes, which marks the revision that a
     /// restore went up to, is one of the empty key, as in etcd.
-    private mutating func loadRows() throws(StoreError) {
-        var last: RowID?
-        var index = SortedMap<Key, History>()
-        try self.backend.forEach(in: .key, from: [], to: nil) { (key, value) throws(StoreError) in
+    /// - Parameter revision: Up to which the index has them already.
+    private mutating func loadRows(after revision: Int64?) throws(StoreError) {
+        var (last, count): (RowID?, UInt64) = (nil, 0)
+        var index = exchange(&self.index, with: SortedMap())
+        let start = revision.map { RowID.start(of: $0 + 1) } ?? []
+        try self.backend.forEach(in: .key, from: start, to: nil) { (key, value) throws(StoreError) in
             guard let id = RowID(key), last.map({ $0.precedes(id) }) != false else {
                 throw .damaged(.key, [UInt8](bytesOf: key), "is not a revision after the one before it")
             }
             guard let fields = RowFields(value) else { throw .damaged(.key, id.bytes, "has a value that is not a KeyValue") }
             last = id
+            count += 1
             let name = Key(fields.key)
             let current =
                 id.isTombstone
@@ -38,7 +43,8 @@ extension Store {
             return true
         }
         self.index = index
-        if let last { self.revision = max(1, last.main) }
+        self.counts.loadedRows = count
+        self.revision = max(1, last?.main ?? revision ?? 1)
         index.forEach { _, history in
             if history.current != nil { self.counts.keys += 1 }
             return true

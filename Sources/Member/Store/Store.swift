@@ -71,12 +71,18 @@ package struct Store: ~Copyable {
 
     /// The store whose rows are in a backend. Leases begin their time at `uptime`.
     ///
+    /// - Parameter image: Must fit the backend. Nil to read every row.
     /// - Throws: ``StoreError/isFatal`` errors alone: of the backend, and where its rows make no sense.
-    package init(backend: any Backend, options: Options = Options(), uptime: Duration = .zero) throws(StoreError) {
+    package init(
+        backend: any Backend, options: Options = Options(), uptime: Duration = .zero, image: consuming IndexImage? = nil
+    ) throws(StoreError) {
         self.backend = backend
         self.options = options
         self.txnRules = options.checksAllOfTxn ? .current : []
-        try self.load(uptime: uptime)
+        let saved = image.map { (revision: $0.revision, compactRevision: $0.compactRevision) }
+        // Moved, because an index that is held twice is copied as it changes.
+        if var image = image.take() { swap(&self.index, &image.index) }
+        try self.load(uptime: uptime, after: saved)
     }
 
     /// A store in the same state, over the same backend. It shares the index until either changes a part of that. Only one of

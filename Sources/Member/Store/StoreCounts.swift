@@ -16,6 +16,8 @@ package struct StoreCounts: Sendable, Hashable {
     package internal(set) var rowsCompacted: UInt64 = 0
     /// Rows that were read for watches that were behind.
     package internal(set) var historyRows: UInt64 = 0
+    /// Rows that were read to build the index when it was opened.
+    package internal(set) var loadedRows: UInt64 = 0
     /// Not since it was opened, but as it is: keys that are there.
     package internal(set) var keys: Int64 = 0
 

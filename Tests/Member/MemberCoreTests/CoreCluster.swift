@@ -262,6 +262,7 @@ final class CoreCluster {
             send: { self.sent += $0.map { (self.uptime + Self.heartbeat * self.delay, number, $0) } },
             write: { machine.writes.append($0) })
         machine.sync = effects.databaseSync ?? machine.sync
+        effects.indexCache?.run()
         self.mostAnswersInTurn = max(self.mostAnswersInTurn, effects.answers.count)
         for (call, response) in effects.answers { self.answers[call] = response.decoded }
         if let step = effects.defragmentation { machine.defragmentation = (step, self.uptime + self.defragmentationTime) }

@@ -29,6 +29,11 @@ struct MemberSimulationTests {
         #expect(changes > 1)
     }
 
+    @Test("Members start from their saved key index")
+    func indexCache() {
+        #expect((1...20).contains { MemberSimulation.run(.init(seed: $0)).cachedStarts > 0 })
+    }
+
     @Test("The same seed, the same run")
     func determinism() {
         for seed in Self.first..<Self.first + 2 {

@@ -22,6 +22,9 @@ package struct MemberConfiguration: Sendable, Hashable {
     package var maximumUnsyncedBytes = 256 << 20
     /// Bytes of entries that one turn applies. Their responses are sent while the next turn applies more.
     package var appliedBytesPerTurn = 64 << 10
+    /// Bytes in use in the database from which on its key index is saved for the next start, and the least time between saves.
+    package var indexCacheBytes: Int64 = 32 << 20
+    package var indexCacheInterval = Duration.seconds(60)
     /// Bytes after which a segment of the log is cut; etcd has no setting for it.
     package var segmentBytes: Int64 = 64_000_000
     package var heartbeatInterval: Duration = .milliseconds(100)

@@ -27,8 +27,8 @@ extension BoltReadTransaction {
         options.syncsCommits = false
         let copy = BoltCopy(try BoltDatabase.open(temporary, disk: disk, options: options))
         do {
-            let compaction = Compaction(copy.database, from: self, transactionKeys: transactionKeys)
-            try compaction.run { () throws(BoltError) in try compaction.copy(self.root, to: []) }
+            let filler = copy.filler(from: self, transactionKeys: transactionKeys)
+            try filler.run { () throws(BoltError) in try self.root.copy(to: [], filler) }
         } catch {
             copy.discard()
             throw error
@@ -60,8 +60,26 @@ package final class BoltCopy: @unchecked Sendable {
 
     /// Gives keys the values that they have in a later snapshot of the database, durably.
     package func update(_ keys: [Key], from snapshot: BoltReadTransaction) throws(BoltError) {
-        let compaction = Compaction(self.database, from: snapshot, transactionKeys: 10_000)
-        try compaction.run { () throws(BoltError) in try compaction.update(keys) }
+        let filler = self.filler(from: snapshot, transactionKeys: 10_000)
+        try filler.run { () throws(BoltError) in
+            for key in keys {
+                let name = key.key
+                if let value = try snapshot.value(name, in: key.bucket) {
+                    unsafe try filler.put(name.span.bytes, value.span.bytes, in: [key.bucket])
+                } else {
+                    try filler.remove(name, in: [key.bucket])
+                }
+            }
+        }
+    }
+
+    fileprivate func filler(from snapshot: BoltReadTransaction, transactionKeys: Int) -> BoltFiller {
+        BoltFiller(self.database, transactionKeys: transactionKeys) { [database] () throws(BoltError) in
+            // The database may have been closed, and its pages overwritten, while they were read.
+            try snapshot.checkUndisturbed()
+            // Little by little: others' syncs, as of a log, wait for all that is written at a time.
+            try database.sync()
+        }
     }
 
     /// Gives back what the file grew ahead of use.
@@ -139,92 +157,17 @@ extension BoltDatabase {
     }
 }
 
-/// Fills a new file in the order of the keys, in transactions of bounded size.
-private final class Compaction {
-    /// Bytes of keys and values held in memory at a time, about.
-    private static let transactionBytes = 8 << 20
-
-    private let database: BoltDatabase
-    private let snapshot: BoltReadTransaction
-    private let transactionKeys: Int
-    private var transaction: BoltWriteTransaction?
-    /// The bucket written to last, in this transaction, and its names from the outermost on.
-    private var bucket: (path: [[UInt8]], bucket: BoltWriteBucket)?
-    private var keys = 0
-    private var bytes = 0
-
-    init(_ database: BoltDatabase, from snapshot: BoltReadTransaction, transactionKeys: Int) {
-        self.database = database
-        self.snapshot = snapshot
-        self.transactionKeys = max(1, transactionKeys)
-    }
-
-    /// Makes what `fill` puts durable, or leaves the last of it out.
-    func run(_ fill: () throws(BoltError) -> Void) throws(BoltError) {
-        do {
-            try fill()
-            try self.finish()
-        } catch {
-            self.bucket = nil
-            if let transaction = self.transaction, transaction.isOpen { transaction.rollback() }
-            self.transaction = nil
-            throw error
-        }
-    }
-
-    func copy(_ source: BoltReadBucket, to path: [[UInt8]]) throws(BoltError) {
-        guard path.count <= BoltFile.maximumNesting else {
-            throw BoltError(file: self.database.path, offset: 0, what: "buckets are nested too deep to be copied")
-        }
-        try self.open(path).setSequence(source.sequence)
-        try source.forEachElement { (key, value, isBucket) throws(BoltError) in
-            let name = [UInt8](copying: key)
-            guard isBucket else {
-                try self.open(path).put(name, [UInt8](copying: value))
-                try self.count(key.byteCount + value.byteCount)
-                return true
+extension BoltReadBucket {
+    fileprivate func copy(to path: [[UInt8]], _ filler: BoltFiller) throws(BoltError) {
+        try filler.createBucket(path, sequence: self.sequence)
+        try self.forEachElement { (key, value, isBucket) throws(BoltError) in
+            if isBucket {
+                let name = [UInt8](copying: key)
+                try self.bucket(name)?.copy(to: path + [name], filler)
+            } else {
+                try filler.put(key, value, in: path)
             }
-            if let nested = try source.bucket(name) { try self.copy(nested, to: path + [name]) }
             return true
         }
-    }
-
-    func update(_ keys: [BoltCopy.Key]) throws(BoltError) {
-        for key in keys {
-            let bucket = try self.open([key.bucket])
-            let value = try self.snapshot.value(key.key, in: key.bucket)
-            if let value { try bucket.put(key.key, value) } else { try bucket.remove(key.key) }
-            try self.count(key.key.count + (value?.count ?? 0))
-        }
-    }
-
-    private func finish() throws(BoltError) {
-        // The database may have been closed, and its pages overwritten, while they were read.
-        try self.snapshot.checkUndisturbed()
-        self.bucket = nil
-        try self.transaction?.commit()
-        self.transaction = nil
-        // Little by little: others' syncs, as of a log, wait for all that is written at a time.
-        try self.database.sync()
-    }
-
-    private func count(_ bytes: Int) throws(BoltError) {
-        self.keys += 1
-        self.bytes += bytes
-        guard self.keys >= self.transactionKeys || self.bytes >= Self.transactionBytes else { return }
-        self.keys = 0
-        self.bytes = 0
-        try self.finish()
-    }
-
-    private func open(_ path: [[UInt8]]) throws(BoltError) -> BoltWriteBucket {
-        if let bucket = self.bucket, bucket.path == path { return bucket.bucket }
-        let transaction: BoltWriteTransaction
-        if let open = self.transaction { transaction = open } else { transaction = try self.database.begin() }
-        self.transaction = transaction
-        var bucket = transaction.root
-        for name in path { bucket = try bucket.createBucketIfMissing(name) }
-        self.bucket = (path, bucket)
-        return bucket
     }
 }

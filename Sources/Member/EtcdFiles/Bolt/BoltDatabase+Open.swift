@@ -4,6 +4,7 @@ package import Platform
 struct OpenedFile {
     var file: any DiskFile
     var meta: BoltMeta
+    var stamp: UInt64
     var mapping: DiskMapping
     var fileBytes: Int64
     var free: Freelist
@@ -77,6 +78,7 @@ extension OpenedFile {
         let source = PageSource(file: path, mapping: mapping, pageSize: meta.pageSize, highWaterMark: meta.highWaterMark)
         self.file = file
         self.meta = meta
+        self.stamp = try meta.stamp(in: file)
         self.mapping = mapping
         self.fileBytes = size
         self.free = try source.free(meta)

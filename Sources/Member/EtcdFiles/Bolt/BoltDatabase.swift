@@ -45,6 +45,8 @@ package final class BoltDatabase {
     private var file: any DiskFile
     /// As last committed.
     private(set) var meta: BoltMeta
+    /// The ``BoltWriteTransaction/stamp`` of the last commit.
+    package private(set) var stamp: UInt64
     private var mapping: DiskMapping
     /// Bytes of the file.
     private var fileBytes: Int64
@@ -65,6 +67,7 @@ package final class BoltDatabase {
         self.disk = disk
         self.file = opened.file
         self.meta = opened.meta
+        self.stamp = opened.stamp
         self.durableID = opened.meta.transactionID
         self.mapping = opened.mapping
         self.fileBytes = opened.fileBytes
@@ -176,12 +179,12 @@ package final class BoltDatabase {
         // Pages that nobody sees: where this fails the database is as it was.
         try onDisk(self.path) { () throws(DiskError) in try self.write(transaction.placed, pageSize: meta.pageSize) }
         if !self.options.defersSyncs {
-            do { try BoltSync(file: self.file, meta: meta).write(syncs: self.options.syncsCommits) } catch {
-                throw self.fail(error)
-            }
+            let sync = BoltSync(file: self.file, meta: meta, stamp: transaction.stamp)
+            do { try sync.write(syncs: self.options.syncsCommits) } catch { throw self.fail(error) }
         }
         self.pages.commit(transaction, as: meta.transactionID, isRead: !self.readers.isEmpty)
         self.meta = meta
+        self.stamp = transaction.stamp
         if !self.options.defersSyncs { self.durableID = meta.transactionID }
     }
 
@@ -195,7 +198,7 @@ package final class BoltDatabase {
         precondition(!self.isSyncing, "one sync runs at a time")
         guard self.needsSync else { return nil }
         self.syncingID = self.meta.transactionID
-        return BoltSync(file: self.file, meta: self.meta)
+        return BoltSync(file: self.file, meta: self.meta, stamp: self.stamp)
     }
 
     /// Records that the sync succeeded. After a failed one the database must not be used again.
@@ -262,6 +265,7 @@ package final class BoltDatabase {
         defer { extendLifetime(oldMapping) }
         self.file = copy.file
         self.meta = copy.meta
+        self.stamp = copy.stamp
         self.durableID = copy.durableID
         self.mapping = copy.mapping
         self.fileBytes = copy.fileBytes

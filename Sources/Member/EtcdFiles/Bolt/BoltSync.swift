@@ -5,6 +5,7 @@ internal import Platform
 package struct BoltSync: Sendable {
     let file: any DiskFile
     let meta: BoltMeta
+    let stamp: UInt64
 
     /// - Throws: If the disk failed. What it holds is then unknown, and the process must stop.
     package func run() throws(BoltError) {
@@ -14,7 +15,7 @@ package struct BoltSync: Sendable {
     func write(syncs: Bool) throws(DiskError) {
         let page = self.meta.transactionID % 2
         if syncs { try self.file.sync() }
-        try self.file.write(self.meta.encoded(id: page), at: Int64(page) * Int64(self.meta.pageSize))
+        try self.file.write(self.meta.encoded(id: page, stamp: self.stamp), at: Int64(page) * Int64(self.meta.pageSize))
         if syncs { try self.file.sync() }
     }
 }

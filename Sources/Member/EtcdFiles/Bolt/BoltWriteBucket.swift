@@ -139,16 +139,19 @@ package final class BoltWriteBucket {
     /// - Throws: Where the key is empty or longer than ``BoltDatabase/maximumKeyBytes``, the value longer than
     ///   ``BoltDatabase/maximumValueBytes``, or the name that of a bucket; and where a page on the way is damaged.
     package func put(_ key: [UInt8], _ value: [UInt8]) throws(BoltError) {
+        unsafe try self.put(key.span.bytes, value.span.bytes)
+    }
+
+    func put(_ key: RawSpan, _ value: RawSpan) throws(BoltError) {
         self.checkOpen()
-        guard !key.isEmpty, key.count <= BoltDatabase.maximumKeyBytes, value.count <= BoltDatabase.maximumValueBytes else {
-            throw self.transaction.error("a key of \(key.count) bytes with a value of \(value.count) cannot be stored")
+        guard !key.isEmpty, key.byteCount <= BoltDatabase.maximumKeyBytes, value.byteCount <= BoltDatabase.maximumValueBytes
+        else {
+            throw self.transaction.error("a key of \(key.byteCount) bytes with a value of \(value.byteCount) cannot be stored")
         }
-        if let leaf = self.lastLeaf, unsafe leaf.ends(before: key.span.bytes) {
-            // Keys that come in order, as etcd's revisions do, need no search.
-            return unsafe leaf.append(key.span.bytes, value.span.bytes, link: 0)
-        }
-        guard unsafe try self.set(key.span.bytes, value.span.bytes, isBucket: false) else {
-            throw self.transaction.error("\"\(text(key))\" is a bucket, not a key")
+        // Keys that come in order, as etcd's revisions do, need no search.
+        if let leaf = self.lastLeaf, leaf.ends(before: key) { return leaf.append(key, value, link: 0) }
+        guard try self.set(key, value, isBucket: false) else {
+            throw self.transaction.error("\"\(text([UInt8](copying: key)))\" is a bucket, not a key")
         }
     }
 
@@ -259,6 +262,7 @@ package final class BoltWriteBucket {
                 at: Int64(child.pageID) * Int64(source.pageSize), "page \(child.pageID) has keys that are not its branch's")
         }
         branch.children[index] = child
+        self.transaction.copiedBytes += child.size
         return child
     }
 

@@ -30,6 +30,11 @@ package final class BoltWriteTransaction {
     private(set) var highWaterMark: UInt64
     /// Whether the commit writes the free pages down, also if nothing has changed. The next opening then needs no walk.
     package var savesFreelist = false
+    /// A number that is stored with this commit alone; 0 for none. It ties a cache to the file: any commit that does not repeat
+    /// it, and so any commit by etcd, removes it. Snapshots and copies do not have it.
+    package var stamp: UInt64 = 0
+    /// Bytes of the pages below the roots that were copied to be changed. The commit writes about as much for them.
+    package internal(set) var copiedBytes = 0
     /// Why this cannot be committed.
     private var spoiled: BoltError?
 

@@ -1,10 +1,11 @@
 internal import MemberCore
 internal import Platform
 
-/// The two threads that wait for a member's disk: one writes the WAL, and one syncs the database.
+/// The threads that wait for a member's disk: one writes the WAL, one syncs the database, and one saves the key index.
 struct DiskThreads {
     private let writes = Mailbox<LogWrite>()
     private let syncs = Mailbox<DatabaseSync>()
+    private let indexes = Mailbox<IndexCacheWrite>()
     /// Each thread sends its first failure, or nil, when it ends.
     private let ends = Mailbox<MemberError?>()
 
@@ -13,6 +14,10 @@ struct DiskThreads {
         self.start("wal", self.writes, scheduler) { writer.write($0) }
         // The member hands out the next sync only when it has the result of the last.
         self.start("database", self.syncs, scheduler) { syncs in meter.timeCommit { syncs[0].run() } }
+        self.start("index", self.indexes, scheduler) { writes in
+            writes.last?.run(freeBytes: freeBytes(at:))
+            return nil
+        }
     }
 
     private func start<Job>(
@@ -32,14 +37,16 @@ struct DiskThreads {
 
     func write(_ write: LogWrite) { self.writes.send(write) }
     func run(_ sync: DatabaseSync) { self.syncs.send(sync) }
+    func save(_ index: IndexCacheWrite) { self.indexes.send(index) }
 
-    /// Waits until both threads have done what they were given, and have ended.
+    /// Waits until all threads have done what they were given, and have ended.
     /// - Returns: The first failure, if there was one.
     func finish() -> MemberError? {
         self.writes.close()
         self.syncs.close()
+        self.indexes.close()
         var results: [MemberError?] = []
-        while results.count < 2 { results += self.ends.receive() ?? [] }
+        while results.count < 3 { results += self.ends.receive() ?? [] }
         return results.compactMap(\.self).first
     }
 }

@@ -104,7 +104,7 @@ struct MemberThread: ~Copyable {
         let (stopping, diskFailure) = (self.stopping, self.disk.finish())
         failure = failure ?? diskFailure
         if failure == nil {
-            do throws(MemberError) { try self.core.close() } catch { failure = error }
+            do throws(MemberError) { try self.core.close(freeBytes: freeBytes(at:)) } catch { failure = error }
         }
         for reply in stopping { reply(failure) }
         return failure
@@ -127,6 +127,7 @@ struct MemberThread: ~Copyable {
             events, uptime: uptime, now: self.clock.now(), isShort: isShort, send: transport.send,
             write: disk.write)
         if let sync = effects.databaseSync { disk.run(sync) }
+        if let index = effects.indexCache { disk.save(index) }
         self.eventLogger.write(self.core, effects, uptime)
         self.leader.show(self.core.leader != 0)
         self.users.show(self.core.isAuthEnabled)

@@ -45,6 +45,7 @@ internal import Store
 /// - Replacing the database with a leader's: the snapshot's record. No sync of the old file is running.
 /// - Replacing the database with a defragmented copy: the copy. No sync of the old file is running.
 /// - Reusing a freed page of the database: the commit that freed it.
+/// - Saving the key index: nothing. It is used only if it is whole, and the database's last durable commit has its stamp.
 /// - Removing a received database: nothing, but no snapshot is waiting to be installed.
 /// - At start: an interrupted installation is completed before received databases are removed. A torn tail of the WAL is copied
 ///   aside before it is cut. The rest of the WAL, and a recovered term, are synced before the first message.

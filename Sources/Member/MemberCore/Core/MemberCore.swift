@@ -73,6 +73,8 @@ package struct MemberCore: ~Copyable {
         package var defragmentation: DefragmentationStep?
         /// To be run on another thread, whose result is an event.
         package var databaseSync: DatabaseSync?
+        /// To be run on another thread, which must have finished when the member is closed.
+        package var indexCache: IndexCacheWrite?
         /// To be asked of the leader.
         package var forwards: [Forward] = []
         /// Who is in the cluster, or where, or what the cluster's version is, has changed.
@@ -275,7 +277,8 @@ package struct MemberCore: ~Copyable {
 
     /// Whether there is something left to do while nothing happens.
     package var hasWork: Bool {
-        self.store.hasWatchResponses || self.store.isCompacting || self.raft.hasReady || self.files.isSyncDue
+        self.store.hasWatchResponses || self.store.isCompacting && self.files.hasRoomForCompaction || self.raft.hasReady
+            || self.files.isSyncDue
             || self.hasDeferredCommit || !self.batch.isEmpty || !self.ownBatch.isEmpty
             || !self.pendingAuth.isEmpty && self.pendingAuth.isDue(applied: self.store.appliedIndex)
     }
@@ -472,7 +475,8 @@ package struct MemberCore: ~Copyable {
     private mutating func maintain(newRows: UInt64, defersCommit: Bool) throws(MemberError) {
         do throws(StoreError) {
             // Requests wait for a step, so it is small, but it grows with the load to remove rows faster than they are added.
-            if self.store.isCompacting { try self.store.compactionStep(limit: 100 + 8 * Int(min(newRows, 250))) }
+            let limit = (self.files.hasRoomForCompaction ? 50 : 0) + 8 * Int(min(newRows, 250))
+            if self.store.isCompacting, limit > 0 { try self.store.compactionStep(limit: limit) }
         } catch {
             throw MemberError(.corrupt, error.message)
         }
@@ -500,6 +504,7 @@ package struct MemberCore: ~Copyable {
             try self.files.commit(self.store, uptime: self.uptime)
         }
         try self.migrateStorage()
+        if !defersCommit { self.effects.indexCache = try self.stampIndexIfDue(uptime: self.uptime) }
         self.effects.databaseSync = self.files.beginSyncIfDue(uptime: self.uptime)
         if self.effects.databaseSync != nil {
             self.storage.trim(applied: self.store.appliedIndex, self.raft.status, self.configuration)
@@ -515,9 +520,18 @@ package struct MemberCore: ~Copyable {
     }
 
     /// Ends the member in order. Every WAL write and database sync that it handed out must have succeeded.
-    package consuming func close() throws(MemberError) {
+    /// - Parameter freeBytes: See ``IndexCacheWrite/run(freeBytes:)``.
+    package consuming func close(freeBytes: (_ path: String) -> Int64? = { _ in nil }) throws(MemberError) {
         if case .success(let copy) = self.defragmentationResult { copy?.discard() }
+        let indexCache = try self.stampIndexIfDue(uptime: nil)
         try self.files.close(self.store)
+        indexCache?.run(freeBytes: freeBytes)
+    }
+
+    private mutating func stampIndexIfDue(uptime: Duration?) throws(MemberError) -> IndexCacheWrite? {
+        guard self.files.isIndexCacheDue(self.store, uptime: uptime) else { return nil }
+        let stamp = self.randomness.next() | 1
+        return try self.files.stampIndex(self.store, with: stamp, uptime: self.uptime)
     }
 
     /// Changes of the store that are of this member alone, such as renewals and watches.

@@ -30,6 +30,7 @@ final class MemberFiles {
     private var isSyncRequested = false
     /// The snapshot that waits for the next sync.
     private var nextSnapshot: RaftSnapshot?
+    private var indexSchedule: IndexCacheSchedule
     /// The indexes of the databases that leaders have sent, until they are installed or removed.
     private var receivedDatabases: [UInt64] = []
 
@@ -53,6 +54,7 @@ final class MemberFiles {
         self.quotaBytes = quota == 0 ? 2 << 30 : quota < 0 ? .max : quota
         self.lastSnapshot = lastSnapshot
         self.committedAt = uptime
+        self.indexSchedule = IndexCacheSchedule(configuration)
     }
 
     var sizeBytes: Int64 { self.backend.sizeBytes }
@@ -68,6 +70,7 @@ final class MemberFiles {
         let (bytes, age) = (self.backend.changedBytes, uptime - self.committedAt)
         return self.backend.changes >= Self.commitRows || bytes >= Self.commitBytes || age >= Self.commitInterval
             || self.sync == nil && bytes >= Self.earlyCommitBytes && age >= Self.earlyCommitInterval
+            || self.backend.rewrittenBytes >= Self.commitBytes * (self.sync == nil ? 1 : 2)
     }
 
     /// Makes what was applied visible to read transactions, and requests a sync.
@@ -91,6 +94,27 @@ final class MemberFiles {
     var isSyncDue: Bool { self.sync == nil && (self.isSyncRequested || self.backend.needsSync) }
     /// Bytes of rows that are committed and not durable.
     var unsyncedBytes: Int { self.backend.committedBytes - self.syncedBytes }
+
+    /// Whether a compaction may change more pages. They are committed when the running sync has ended, so a compaction proceeds
+    /// at the pace of the disk: a sync of the WAL can wait for all that the database has not synced.
+    var hasRoomForCompaction: Bool { self.backend.rewrittenBytes < Self.commitBytes }
+
+    /// - Parameter uptime: Nil when the member stops.
+    func isIndexCacheDue(_ store: borrowing Store, uptime: Duration?) -> Bool {
+        // The last save may have failed.
+        if uptime == nil, !self.place.indexCache.exists { self.backend.indexStamp = nil }
+        return self.indexSchedule.isDue(store, self.backend, at: uptime)
+    }
+
+    /// Commits the database with a new stamp.
+    /// - Returns: The write that saves the key index under it.
+    func stampIndex(_ store: borrowing Store, with stamp: UInt64, uptime: Duration) throws(MemberError) -> IndexCacheWrite? {
+        guard let image = IndexImage(store) else { return nil }
+        self.backend.indexStamp = IndexStamp(stamp, of: image)
+        self.indexSchedule.recordSave(at: uptime)
+        try self.commit(store, uptime: uptime)
+        return IndexCacheWrite(image: image, stamp: stamp, file: self.place.indexCache)
+    }
 
     func beginSyncIfDue(uptime: Duration) -> DatabaseSync? {
         guard self.isSyncDue else { return nil }
@@ -129,6 +153,11 @@ final class MemberFiles {
             step = try self.backend.beginDefragmentation()
         }
         self.committedRevision = store.revision
+        if step == nil, self.backend.indexStamp != nil {
+            // The copy has no stamp until its first commit.
+            try store.prepareCommit()
+            try self.backend.commit()
+        }
         // The copy is durable when it replaces the file. No sync follows, so its rows would count as a backlog for good.
         if step == nil { self.syncedBytes = self.backend.committedBytes }
         return step
@@ -195,6 +224,8 @@ final class MemberFiles {
     func close(_ store: borrowing Store) throws(MemberError) {
         self.backend.endSync()
         try self.commit(store, uptime: self.committedAt)
+        // The next start then needs no walk over all pages. A full disk must not keep the last commit from being synced.
+        if self.indexSchedule.applies(to: self.backend) { try? self.backend.saveFreelist() }
         do throws(BoltError) { try self.backend.beginSync()?.run() } catch { throw MemberError(.disk, error.description) }
         self.backend.endSync()
         do throws(StoreError) { try self.backend.close() } catch { throw MemberError(.disk, error.message) }

@@ -101,7 +101,7 @@ extension MemberParts {
         var (summary, identity) = try self.readLog(place)
         try place.makeDirectories()
         var backend = try place.openDatabase()
-        var store = try self.store(backend, identity, configuration, circumstances.uptime)
+        var store = try self.store(backend, identity, configuration, circumstances.uptime, place.loadIndexCache(for: backend))
         if let index = try self.interruptedInstallation(summary, applied: store.appliedIndex, place) {
             backend = try place.installReceived(index, instead: backend)
             store = try self.store(backend, identity, configuration, circumstances.uptime)
@@ -206,7 +206,8 @@ extension MemberParts {
     }
 
     static func store(
-        _ backend: BoltBackend, _ identity: MemberIdentity, _ configuration: MemberConfiguration, _ uptime: Duration
+        _ backend: BoltBackend, _ identity: MemberIdentity, _ configuration: MemberConfiguration, _ uptime: Duration,
+        _ image: consuming IndexImage? = nil
     ) throws(MemberError) -> Store {
         // Leases live at least one and a half elections, in whole seconds.
         let minimum = (configuration.electionTimeout.nanoseconds * 3 / 2 + 999_999_999) / 1_000_000_000
@@ -215,7 +216,9 @@ extension MemberParts {
             maximumTxnOps: configuration.maximumTxnOps, maximumLearners: configuration.maximumLearners)
         options.checksLeaseFirstInTxn = configuration.level >= .v37
         let store: Store
-        do throws(StoreError) { store = try Store(backend: backend, options: options, uptime: uptime) } catch {
+        do throws(StoreError) {
+            store = try Store(backend: backend, options: options, uptime: uptime, image: consume image)
+        } catch {
             throw MemberError(.corrupt, error.message)
         }
         return store

@@ -49,6 +49,8 @@ package struct MemberDirectory {
     package let log: String
     package let snapshots: SnapshotFiles
     package let database: String
+    /// The saved key index. It is not in `member/snap`, where etcd warns of files that it does not know.
+    package let indexCache: StampedFile
     let disk: any Disk
     let logConfiguration: WALConfiguration
 
@@ -57,6 +59,7 @@ package struct MemberDirectory {
         self.log = configuration.walDirectory.isEmpty ? member + "/wal" : configuration.walDirectory
         self.snapshots = SnapshotFiles(member + "/snap", disk: disk)
         self.database = member + "/snap/db"
+        self.indexCache = StampedFile("\(member)/\(IndexImage.fileName)", format: IndexImage.format, disk: disk)
         self.disk = disk
         self.logConfiguration = WALConfiguration(segmentBytes: configuration.segmentBytes)
     }
@@ -134,6 +137,17 @@ package struct MemberDirectory {
         do throws(BoltError) { return try BoltDatabase.open(path, disk: disk, options: options) } catch {
             throw MemberError(error.cause == nil ? .corrupt : .disk, error.description)
         }
+    }
+
+    /// The saved key index, if it fits a database that was just opened. Otherwise its file is removed.
+    func loadIndexCache(for backend: BoltBackend) -> IndexImage? {
+        let stamp = backend.committedStamp
+        guard let image = self.indexCache.read(stamp: stamp, { IndexImage(decoding: $0) }) else {
+            self.indexCache.remove()
+            return nil
+        }
+        backend.indexStamp = IndexStamp(stamp, of: image)
+        return image
     }
 
     func openDatabase() throws(MemberError) -> BoltBackend {

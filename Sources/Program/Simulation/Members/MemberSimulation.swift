@@ -15,6 +15,7 @@ internal import Platform
 /// - Watches are ordered, unique, whole and resumable across members: `WatchChecker`; and tell everything in the end.
 /// - Leases keep their time, by a clock that no member has, and take their keys with them: `MemberLeases`.
 /// - On steadily slow disks, leadership settles and leases expire: `SlowDiskChecker`, between the first two parts.
+/// - A start from the saved key index finds what a scan of all rows finds, also after a run that ignored it, as etcd does.
 /// - All members hold the same: `HashKV` at the end; and every page of their databases is as it should be.
 /// - Once everything works, each member carries out a put, and all catch up, within 15 s.
 /// - The same seed gives the same trace: compared by the tests.
@@ -59,6 +60,7 @@ package struct MemberSimulation {
         /// How often a member ended because its disk was full, or a sync failed.
         var diskFailures = 0
         var snapshotsSent = 0
+        var cachedStarts = 0
         var leaders = 0
         /// How often all members went to another release.
         var releases = 0
@@ -139,6 +141,7 @@ package struct MemberSimulation {
         report.acknowledged = self.clients.acknowledged
         report.crashes = self.cluster.crashes
         report.snapshotsSent = self.cluster.snapshotsSent
+        report.cachedStarts = self.cluster.cachedStarts
         report.diskFailures = self.cluster.diskFailures
         report.leaders = self.cluster.invariants.leaderCount
         report.trace = self.cluster.trace.value

@@ -17,6 +17,8 @@ struct SimulatedCluster {
     /// How often a member ended because its disk failed it.
     private(set) var diskFailures = 0
     private(set) var snapshotsSent = 0
+    /// How often a member started from the cache of its key index.
+    private(set) var cachedStarts = 0
     private(set) var invariants = RaftInvariants()
     /// What was answered to clients in this step.
     var answers: [(member: Int, call: Int, answer: MemberCore.Response)] = []
@@ -26,6 +28,8 @@ struct SimulatedCluster {
     /// When leaders are told next which releases the others are of; nil for never.
     private var nextVersions: Duration?
     private var random: SeededRandom
+    /// Chooses the engine of each start; nil if no member saves its key index.
+    private var engines: SeededRandom?
     /// Who votes in each cluster, and up to which entry others may have before them.
     private var voters: [UInt64: (ids: [UInt64], since: UInt64)] = [:]
 
@@ -48,6 +52,9 @@ struct SimulatedCluster {
         var speeds = SeededRandom(seed: options.seed ^ 0xC9C9)
         // A burst of writes then takes seconds to apply, while leases must be renewed.
         let hasShortTurns = options.holdsLeases && speeds.chance(0.7)
+        var engines = SeededRandom(seed: options.seed ^ 0xE7CD)
+        let cacheInterval = [nil, 0, 500, 5000].randomElement(using: &engines) ?? nil
+        if cacheInterval != nil { self.engines = engines }
         let names = (0..<options.members).map { "member-\($0)" }
         for number in 0..<options.members {
             var configuration = MemberConfiguration()
@@ -60,6 +67,9 @@ struct SimulatedCluster {
             configuration.segmentBytes = 32 << 10
             if hasSmallBuffers { (configuration.maximumQueuedLogBytes, configuration.maximumUnsyncedBytes) = (200, 2000) }
             if hasSmallBuffers || hasShortTurns { configuration.appliedBytesPerTurn = 100 }
+            if let cacheInterval {
+                (configuration.indexCacheBytes, configuration.indexCacheInterval) = (0, .milliseconds(cacheInterval))
+            }
             configuration.initialAdvertisePeerURLs = ["http://\(names[number]):2380"]
             configuration.advertiseClientURLs = ["http://\(names[number]):2379"]
             configuration.initialCluster = names.map { .init(name: $0, peerURLs: ["http://\($0):2380"]) }
@@ -90,13 +100,25 @@ struct SimulatedCluster {
     mutating func violate(_ what: String) { self.violations.append("at \(self.now): \(what)") }
 
     private mutating func start(_ member: SimulatedMember) {
+        member.standsInForEtcd = self.engines?.chance(0.25) ?? false
         do throws(MemberError) { try self.tryStart(member) } catch {
             self.violate("member \(member.number) cannot start: \(error)")
         }
+        if self.engines != nil { self.checkIndex(of: member) }
         // The member could replay its WAL from an older snapshot, but only while those segments remain; etcd would not.
         let recorded = member.durableLog().recordedSnapshot
         if let applied = member.withCore({ $0.store.appliedIndex }), applied < recorded {
             self.violate("member \(member.number) recorded a snapshot at \(recorded), but its database ends at \(applied)")
+        }
+    }
+
+    private mutating func checkIndex(of member: SimulatedMember) {
+        do throws(StoreError) {
+            let (isSame, usedCache) = try member.compareIndexWithRows()
+            if usedCache { self.cachedStarts += 1 }
+            if !isSame { self.violate("member \(member.number) started with other keys than its rows have") }
+        } catch {
+            self.violate("member \(member.number) started with a key index that does not fit its rows: \(error.message)")
         }
     }
 

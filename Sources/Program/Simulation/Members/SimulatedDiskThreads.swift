@@ -2,9 +2,9 @@ internal import EtcdWire
 internal import MemberCore
 internal import Platform
 
-/// The threads that write a simulated member's WAL and sync its database.
+/// The threads that write a simulated member's WAL, sync its database and save its key index.
 ///
-/// A job is carried out some time after it was handed out, and the member gets its result some time after that. The two threads
+/// A job is carried out some time after it was handed out, and the member gets its result some time after that. The threads
 /// overtake each other, and a crash can come between any two stages.
 struct SimulatedDiskThreads {
     private struct Thread<Job> {
@@ -46,6 +46,7 @@ struct SimulatedDiskThreads {
     private let databasePath: String
     private var log = Thread<LogWrite>()
     private var database = Thread<DatabaseSync>()
+    private var index = Thread<IndexCacheWrite>()
     private var random: SeededRandom
     /// The longest ordinary delay of each stage, in milliseconds.
     private let maximumDelay: (log: Int, database: Int)
@@ -60,7 +61,7 @@ struct SimulatedDiskThreads {
         self.maximumDelay = maximumDelay
     }
 
-    var isIdle: Bool { self.log.isIdle && self.database.isIdle }
+    var isIdle: Bool { self.log.isIdle && self.database.isIdle && self.index.isIdle }
 
     /// Whether a job has failed, and the member does not know yet.
     var hasFailure: Bool {
@@ -69,6 +70,7 @@ struct SimulatedDiskThreads {
 
     mutating func add(_ write: LogWrite) { self.log.waiting.append(write) }
     mutating func add(_ sync: DatabaseSync) { self.database.waiting.append(sync) }
+    mutating func add(_ write: IndexCacheWrite) { self.index.waiting.append(write) }
 
     mutating func stallLog(until end: Duration) { self.log.stalledUntil = end }
     mutating func stallDatabase(until end: Duration) { self.database.stalledUntil = end }
@@ -87,6 +89,7 @@ struct SimulatedDiskThreads {
         }
         let (writer, limits, disk, path) = (self.writer, self.maximumDelay, self.disk, self.databasePath)
         func delay(_ limit: Int) -> Duration { .milliseconds(random.chance(0.5) ? 0 : .random(in: 0...limit, using: &random)) }
+        _ = self.index.advance(to: now, delay: { delay(limits.database) }, syncTime: { _ in syncTime }, Self.save)
         return self.log.advance(to: now, delay: { delay(limits.log) }, syncTime: logSyncTime, writer.write)
             + self.database.advance(
                 to: now, delay: { delay(limits.database) }, syncTime: { _ in syncTime }, { Self.run($0[0], on: path, disk) })
@@ -103,6 +106,12 @@ struct SimulatedDiskThreads {
         guard !disk.isStopped else { return }
         disk.stop(after: disk.operationCount + operations)
         _ = self.database.finish { $0[0].run() }
+        _ = self.index.finish(Self.save)
+    }
+
+    private static func save(_ writes: [IndexCacheWrite]) -> MemberCore.Event? {
+        writes.last?.run()
+        return nil
     }
 
     /// Runs a sync, and checks that a meta page with the previous durable state remains. The simulated disk writes a sector
@@ -125,6 +134,6 @@ struct SimulatedDiskThreads {
 
     /// Carries out all jobs at once.
     mutating func finish() -> [MemberCore.Event] {
-        self.log.finish(self.writer.write) + self.database.finish { $0[0].run() }
+        self.log.finish(self.writer.write) + self.database.finish { $0[0].run() } + self.index.finish(Self.save)
     }
 }

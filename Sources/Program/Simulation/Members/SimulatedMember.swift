@@ -33,6 +33,8 @@ final class SimulatedMember {
     var workTime = Duration.zero
     /// How fast its clock goes.
     var clockRate = 1.0
+    /// Whether etcd runs in its place from the next start on: that neither reads nor changes the cache of the key index.
+    var standsInForEtcd = false
     /// When a crashed one comes back.
     var restartAt: Duration?
     private(set) var durable: DurableLog
@@ -92,12 +94,35 @@ final class SimulatedMember {
         self.durable = DurableLog(self.configuration)
         let circumstances = MemberParts.Circumstances(
             seed: self.seed &+ self.starts &* 7919, firstRequestID: self.starts << 32, uptime: self.uptime(at: now))
-        let parts = try MemberParts.open(self.configuration, joining: self.joining, disk: self.disk, circumstances)
-        let core = MemberCore(parts, self.configuration, uptime: self.uptime(at: now))
+        var configuration = self.configuration
+        let cache = MemberDirectory(configuration, self.disk).indexCache.path
+        if self.standsInForEtcd { configuration.indexCacheBytes = .max }
+        let isHidden = self.standsInForEtcd && (try? self.disk.rename(cache, to: "\(cache).hidden")) != nil
+        defer { if isHidden { try? self.disk.rename("\(cache).hidden", to: cache) } }
+        let parts = try MemberParts.open(configuration, joining: self.joining, disk: self.disk, circumstances)
+        let core = MemberCore(parts, configuration, uptime: self.uptime(at: now))
         self.id = core.identity.memberID
         self.clusterID = core.identity.clusterID
         self.diskThreads = SimulatedDiskThreads(core, self.disk, seed: circumstances.seed, maximumDelay: self.diskDelay)
         self.core = consume core
+    }
+
+    /// Compares the key index of a member that has just started with one that is built from all rows.
+    /// - Returns: Whether they agree, and whether the member has read fewer rows.
+    func compareIndexWithRows() throws(StoreError) -> (isSame: Bool, usedCache: Bool) {
+        let result = self.withCore { core in Result { () throws(StoreError) in try Self.compareWithRows(core.store) } }
+        return try result?.get() ?? (true, false)
+    }
+
+    private static func compareWithRows(_ store: borrowing Store) throws(StoreError) -> (isSame: Bool, usedCache: Bool) {
+        let scanned = try Store(backend: store.backend, options: store.options)
+        var isSame = try scanned.hashKV(HashKVRequest()) == store.hashKV(HashKVRequest())
+        for revision in [max(0, scanned.compactRevision), 0] {
+            let request = RangeRequest(key: [0], rangeEnd: [0], revision: revision)
+            if try scanned.range(request) != store.range(request) { isSame = false }
+        }
+        let (own, all) = (store.counts.loadedRows, scanned.counts.loadedRows)
+        return (isSame, own < all)
     }
 
     /// The time by its own clock.
@@ -181,6 +206,7 @@ final class SimulatedMember {
             events, uptime: self.uptime(at: now), now: Timestamp(seconds: 1_800_000_000) + now, send: send,
             write: { self.diskThreads?.add($0) })
         if let sync = effects.databaseSync { self.diskThreads?.add(sync) }
+        if let write = effects.indexCache { self.diskThreads?.add(write) }
         if let step = effects.defragmentation { self.defragmentation = (step, now + .milliseconds(100)) }
         return effects
     }

@@ -1,0 +1,133 @@
+import EtcdFiles
+import EtcdWire
+import Platform
+import Store
+import Testing
+
+@testable import MemberCore
+
+@Suite("A member starts from its saved key index")
+struct IndexCacheTests {
+    private static let path = "/m0/member/key-index"
+    private static let all = RangeRequest(key: [0], rangeEnd: [0])
+
+    /// One member that has 100 keys with two versions each, a lease and a deleted key, and has just saved its index.
+    private static func saved() throws -> CoreCluster {
+        let cluster = try CoreCluster(1) { ($0.indexCacheBytes, $0.indexCacheInterval) = (0, .seconds(30)) }
+        #expect(try cluster.run { cluster.leader != nil })
+        try Self.ask(cluster, .leaseGrant(LeaseGrantRequest(ttl: 3600, id: 7)))
+        for number in 0..<200 { try Self.ask(cluster, Self.put("key-\(number % 100)", lease: number % 3 == 0 ? 7 : 0)) }
+        try Self.ask(cluster, .deleteRange(DeleteRangeRequest(key: Array("key-99".utf8))))
+        try Self.ask(cluster, .compact(CompactionRequest(revision: 2, physical: true)))
+        #expect(try cluster.run { cluster.machines[0].core.files.backend.indexStamp?.revision == 202 })
+        return cluster
+    }
+
+    private static func put(_ key: String, lease: Int64 = 0) -> ClientRequest {
+        .put(PutRequest(key: Array(key.utf8), value: Array(key.utf8), lease: lease))
+    }
+
+    private static func ask(_ cluster: CoreCluster, _ request: ClientRequest) throws {
+        _ = try #require(try cluster.ask(0, request)).get()
+    }
+
+    /// Cuts the power, and checks that the member has the same keys afterwards.
+    /// - Returns: The rows that its start has read.
+    private static func restart(_ cluster: CoreCluster, whileDown: (SimulatedDisk) throws -> Void = { _ in }) throws -> UInt64 {
+        try cluster.commit(0)
+        let store = Store(copying: cluster.machines[0].core.store)
+        let (keys, hash) = (try store.range(Self.all).kvs, try store.hashKV(HashKVRequest()).hash)
+        try whileDown(cluster.machines[0].disk)
+        try cluster.restart(0)
+        #expect(try cluster.machines[0].core.store.range(Self.all).kvs == keys)
+        #expect(try cluster.machines[0].core.store.hashKV(HashKVRequest()).hash == hash)
+        #expect(cluster.machines[0].core.store.counts.keys == keys.count)
+        return cluster.machines[0].core.store.counts.loadedRows
+    }
+
+    @Test("It reads only the rows since then, and knows the keys of its leases")
+    func laterRows() throws {
+        let cluster = try Self.saved()
+        for key in ["key-0", "new"] { try Self.ask(cluster, Self.put(key)) }
+        let attached = try cluster.machines[0].core.store.range(Self.all).kvs.count { $0.lease == 7 }
+        #expect(try Self.restart(cluster) == 2)
+        #expect(try cluster.run { cluster.leader != nil })
+        try Self.ask(cluster, .leaseRevoke(LeaseRevokeRequest(id: 7)))
+        #expect(attached > 30 && cluster.machines[0].core.store.counts.keys == 100 - attached)
+    }
+
+    @Test("A compaction up to its revision leaves it valid, finished or not", arguments: [false, true])
+    func earlierCompaction(isFinished: Bool) throws {
+        let cluster = try Self.saved()
+        try Self.ask(cluster, .compact(CompactionRequest(revision: 202, physical: isFinished)))
+        #expect(try Self.restart(cluster) == 0)
+        #expect(cluster.machines[0].core.store.isCompacting == !isFinished)
+        #expect(try cluster.run { !cluster.machines[0].core.store.isCompacting })
+        // 99 keys, and the tombstone at the compacted revision.
+        #expect(try Store(backend: cluster.machines[0].core.store.backend).counts.loadedRows == 100)
+    }
+
+    @Test("A compaction that removes a later deletion ends it")
+    func laterCompaction() throws {
+        let cluster = try Self.saved()
+        try Self.ask(cluster, .deleteRange(DeleteRangeRequest(key: Array("key-1".utf8))))
+        try Self.ask(cluster, Self.put("new"))
+        try Self.ask(cluster, .compact(CompactionRequest(revision: 204, physical: true)))
+        #expect(try Self.restart(cluster) == 99)
+    }
+
+    @Test("It outlasts a defragmentation")
+    func defragmentation() throws {
+        let cluster = try Self.saved()
+        try Self.ask(cluster, .defragment)
+        let backend = cluster.machines[0].core.files.backend
+        #expect(backend.committedStamp == backend.indexStamp?.id)
+        #expect(try Self.restart(cluster) == 0)
+    }
+
+    @Test("A damaged or shortened file is not used, and is saved again", arguments: [0, 22, 40, 700, -1], [false, true])
+    func damage(at offset: Int, isCut: Bool) throws {
+        let cluster = try Self.saved()
+        let rows = try Self.restart(cluster) { disk in
+            let file = try disk.open(Self.path, .readWrite)
+            let place = offset < 0 ? try file.size() - 1 : Int64(offset)
+            if isCut {
+                try file.truncate(to: place)
+            } else {
+                try file.write([try file.read(at: place, count: 1)[0] ^ 1], at: place)
+            }
+            try file.sync()
+            try file.close()
+        }
+        #expect(rows == 201)
+        #expect(try cluster.run { cluster.leader != nil })
+        #expect(try Self.restart(cluster) == 0)
+    }
+
+    @Test("Any commit by another program ends it")
+    func otherWriter() throws {
+        let cluster = try Self.saved()
+        let disk = cluster.machines[0].disk.afterCrash(.nothingUnsynced)
+        func stamp(afterWriting writes: Bool) throws -> UInt64 {
+            let backend = try BoltBackend(BoltDatabase.open("/m0/member/snap/db", disk: disk))
+            if writes { try backend.saveFreelist() }
+            try backend.close()
+            let database = try BoltDatabase.open("/m0/member/snap/db", disk: disk)
+            try database.close()
+            return database.stamp
+        }
+        #expect(try stamp(afterWriting: false) == cluster.machines[0].core.files.backend.indexStamp?.id)
+        #expect(try stamp(afterWriting: true) == 0)
+    }
+
+    @Test("It never takes the last of the disk")
+    func fullDisk() throws {
+        let disk = SimulatedDisk(seed: 1)
+        let file = StampedFile("/cache", format: "test", disk: disk)
+        file.write(stamp: 1, freeBytes: { 1 << 30 }, { _ = $0([1, 2, 3]) })
+        #expect(file.read(stamp: 1) { $0.byteCount } == 3)
+        #expect(file.read(stamp: 3) { $0.byteCount } == nil)
+        file.write(stamp: 3, freeBytes: { 100 << 20 }, { _ = $0([1, 2, 3]) })
+        #expect(try disk.list("/").isEmpty)
+    }
+}
