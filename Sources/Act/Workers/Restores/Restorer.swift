@@ -164,8 +164,9 @@ package struct Restorer: Sendable {
     /// - Parameters:
     ///   - key: The cluster's key in the state store.
     ///   - rootPassword: The one in the spec. The data may have one that this controller has never known.
+    ///   - quota: The spec's, in bytes.
     package func restore(
-        _ restoration: Restoration, of key: String, _ places: ClusterPaths, rootPassword: String?,
+        _ restoration: Restoration, of key: String, _ places: ClusterPaths, rootPassword: String?, quota: Int64,
         _ report: @escaping ActionProgress.Report
     ) async throws {
         // The old members are stopped, and this is the data of their successor.
@@ -189,7 +190,12 @@ package struct Restorer: Sendable {
                 let cluster = NewCluster(name: member, members: [only], token: restoration.token)
                 let (start, release) = (data.startRevision, EtcdLevel(validating: places.cluster.engine.version))
                 try database.become(
-                    cluster, startingAt: start > data.revision ? start : nil, release: release, rootPassword: rootPassword)
+                    cluster, startingAt: start > data.revision ? start : nil, release: release, rootPassword: rootPassword,
+                    progress: builder.progress
+                ) { size in
+                    // It takes two passes over the data. They pay if the data is sent elsewhere, or would be nearly full.
+                    places.cluster.runtime != .processes || quota < StorageSpec.leastQuota(forDatabaseOf: size)
+                }
                 data.origin = try staged.record(of: name).point.map {
                     TimelineOrigin(cluster, from: $0, startRevision: start, release: release)
                 }
@@ -249,9 +255,11 @@ package struct Restorer: Sendable {
                 if logs?.matches(builder.fingerprints(of: survivors)) != true { logs = nil }
                 if logs == nil, !survivors.isEmpty, let path = try staged.path(of: name) {
                     let input = HistoryInput(sources: survivors.map { .survivor($0, isRequired: false) })
+                    var context = ReadContext(base: BuiltDatabase(path: path))
+                    context.indexCachePath = builder.indexCache
                     let (file, report) = try Restore.materialize(
-                        RestoreRequest(input, to: staged.workDirectory), context: ReadContext(base: BuiltDatabase(path: path)),
-                        disk: builder.disk, progress: builder.progress)
+                        RestoreRequest(input, to: staged.workDirectory), context: context, disk: builder.disk,
+                        progress: builder.progress)
                     skipped += report.skippedSurvivors
                     let isSuperseded = try database.isSuperseded(by: report)
                     if restoration.keepsAllWrites, !isSuperseded {

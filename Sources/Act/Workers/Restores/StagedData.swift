@@ -16,6 +16,7 @@ internal import Synchronization
 /// | `work-*` | Being written, without syncs. Never read after a crash |
 /// | `preview-NAME` | Complete, and waiting for approval |
 /// | `NAME`, `NAME.json` | Approved, with its ``Record`` |
+/// | `key-index` | For native members, the key index of the last build. It goes with the last database |
 /// | `NAME.part/` | The first member's data directory, until the runtime has it |
 package struct StagedData {
     /// What a restore must know of its database after a crash. Earlier versions wrote none.
@@ -46,6 +47,8 @@ package struct StagedData {
     /// Where a database is built.
     var workDirectory: String { "\(self.directory)/\(self.workName)" }
 
+    var indexCache: String { InPlaceRestore.indexCache(in: self.directory) }
+
     /// Until ``endWork()``, no other instance lists or removes the work directory.
     func beginWork() { Self.activeWork.withLock { _ = $0.insert(self.workName) } }
     func endWork() { Self.activeWork.withLock { _ = $0.remove(self.workName) } }
@@ -73,7 +76,7 @@ package struct StagedData {
     /// Keeps the database of a restore, durably, in place of any other.
     func keep(_ database: String, as name: String, survivors: SurvivorLogs?) throws {
         try BuiltDatabase(path: database).keep(at: self.location(of: name), disk: self.disk)
-        try self.remove { $0 != name }
+        try self.remove { $0 != name && self.location(of: $0) != self.indexCache }
         if survivors?.fingerprints?.isEmpty == false { try self.write(Record(survivors: survivors), of: name) }
     }
 
@@ -155,7 +158,8 @@ package struct StagedData {
     private func remove(where isRemoved: (String) -> Bool) throws(DiskError) {
         guard try self.disk.stat(self.directory) != nil else { return }
         let names = try self.disk.list(self.directory)
-        let removed = names.filter { isRemoved($0) && !self.isOthersWork($0) }
+        var removed = names.filter { isRemoved($0) && !self.isOthersWork($0) }
+        if names.allSatisfy({ removed.contains($0) || self.location(of: $0) == self.indexCache }) { removed = names }
         for name in removed { try self.disk.removeTree("\(self.directory)/\(name)") }
         if removed.count == names.count { try self.disk.remove(self.directory) }
     }

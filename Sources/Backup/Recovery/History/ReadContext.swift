@@ -1,3 +1,5 @@
+internal import Platform
+
 /// The caches that a read of the history may use, and the means to end it. They change how long it takes, not what it asks for.
 package struct ReadContext: Sendable {
     /// A database to continue instead of a snapshot. With it, there need not be any sources.
@@ -15,6 +17,12 @@ package struct ReadContext: Sendable {
     /// Where the replica ends for a target revision. Entries without a revision, such as a change of users, may have followed.
     package var previewedEnd: PreviewedEnd?
     package var cancellation: Cancellation?
+    /// Where a replay saves the key index of its result for a native member's start; see ``InPlaceRestore/indexCache(in:)``.
+    package var indexCachePath: String?
+    /// The size of a database from which on that is done, in bytes.
+    var indexCacheBytes = MemberConfiguration().indexCacheBytes
+    /// Whether the caller only reads the result, so that a snapshot file which needs no change is not copied.
+    var readsSnapshotInPlace = false
 
     package init(
         base: BuiltDatabase? = nil, replicaDirectory: String? = nil, replicaUse: ReplicaUse = .copy,

@@ -12,6 +12,8 @@ struct BuiltState {
     var bumpEvidence: RevisionBump.Evidence
     /// Whether the only source is a snapshot file, and nothing was replayed or rolled back.
     let isUnchangedSnapshot: Bool
+    /// Of the state's file; nil if it is a built database, which was not read.
+    var facts: DatabaseFacts?
 
     /// Records as a loss that the latest point ends below a revision of one of the part's databases.
     fileprivate func reportingLaterRevisions(in part: HistoryPart) -> BuiltState {
@@ -31,12 +33,17 @@ struct BuiltState {
 /// Copies the base of a ``HistoryPart``, replays its WAL up to a target, and checks both the sources and the result.
 ///
 /// The base is read once, and checked in its copy. That check cannot be left to the result's: a replayed compaction would
-/// remove the evidence of a missing row. A ``BuiltDatabase`` is neither copied nor checked.
+/// remove the evidence of a missing row. A ``BuiltDatabase`` is neither copied nor checked, and a snapshot file that is the
+/// result already may be checked where it is; see ``ReadContext/readsSnapshotInPlace``.
 struct StateBuilder {
     private var part: HistoryPart
     private var report: RestoreReport
     /// Whether the writer's database is still the unchanged image of the snapshot.
     private var isSnapshotPlaced: Bool
+    /// The snapshot file that is the result, if the writer has no database.
+    private var uncopied: DatabaseFile?
+    /// Of the last survey.
+    private var facts: DatabaseFacts?
     private var offered: BuiltDatabase?
     /// Where the built database was, while it is the writer's.
     private var movedFrom: String?
@@ -57,14 +64,16 @@ struct StateBuilder {
     }
 
     private static func buildOrSalvage(_ target: RestoreTarget, _ part: HistoryPart) throws(RecoveryError) -> BuiltState {
+        var copying = part
+        copying.context.readsSnapshotInPlace = false
         // Without a WAL, an older database would take the place of one that cannot be opened, and nothing would fail.
         if target == .latest, part.log == nil, let finding = part.evidence.unreadable.first,
-            let salvage = Salvage(after: RecoveryError(finding), to: target, in: part)
+            let salvage = Salvage(after: RecoveryError(finding), to: target, in: copying)
         {
             return try salvage.build()
         }
         do throws(RecoveryError) { return try Self.buildUnsalvaged(target, from: part) } catch {
-            guard let salvage = Salvage(after: error, to: target, in: part) else { throw error }
+            guard let salvage = Salvage(after: error, to: target, in: copying) else { throw error }
             return try salvage.build()
         }
     }
@@ -140,7 +149,7 @@ struct StateBuilder {
         self.report.clusterOfBackups = self.part.backups?.path.clusterID
         self.report.snapshot = self.part.backups?.path.firstSnapshot
         self.part.rebuilt?.describe(in: &self.report)
-        let file = try self.part.writer.databaseFile()
+        let file = if let uncopied { uncopied } else { try self.part.writer.databaseFile() }
         if self.report.usesBuiltDatabase {
             try self.summarize(file)
             if let bytes = self.offered?.outlinedBytes {
@@ -163,7 +172,8 @@ struct StateBuilder {
                 restored: self.report.revision,
                 highestSeen: databases.map(\.revision).reduce(self.part.backups?.highestRevision ?? 0, max),
                 entriesAfter: last - min(last, self.report.index), hasMajority: self.evidence.hasMajority),
-            isUnchangedSnapshot: isSnapshot && databases.first?.revision == self.report.revision)
+            isUnchangedSnapshot: isSnapshot && databases.first?.revision == self.report.revision,
+            facts: self.report.usesBuiltDatabase ? nil : self.facts)
     }
 
     /// The part's built database; nil if it has none that leads to the goal.
@@ -269,6 +279,7 @@ struct StateBuilder {
         let database = base.database.map { self.evidence.databases[$0] }
         let isPlaced = self.isSnapshotPlaced && database?.source == 0
         self.isSnapshotPlaced = false
+        self.uncopied = nil
         let isReplicaCopy =
             base.database == self.evidence.built && database?.file.path.hasPrefix("\(self.part.writer.temporary)/") == true
         if !isPlaced, !isReplicaCopy { try self.part.writer.begin() }
@@ -280,8 +291,18 @@ struct StateBuilder {
             self.report.index = database.index
             self.report.term = database.term
         } else {
-            if !isPlaced { try self.copy(database) }
-            let facts = try self.checkCopy(of: database.file, needsTotals: !base.replays)
+            let facts: DatabaseFacts
+            if !isPlaced, self.isResult(database, base) {
+                var file = database.file
+                file.hasHash = self.needsHashCheck(database)
+                facts = try self.check(file, needsTotals: true)
+                self.uncopied = database.file
+            } else {
+                if !isPlaced { try self.copy(database) }
+                facts = try self.part.writer.readCopy(of: database.file) { copy throws(RecoveryError) in
+                    try self.check(copy, needsTotals: !base.replays)
+                }
+            }
             self.record(facts)
             self.report.index = self.evidence.hasRevisionRecords ? database.index : facts.consistentIndex
             self.report.term = facts.term
@@ -291,16 +312,25 @@ struct StateBuilder {
         self.report.parts.append(.init(file: database.file.path, entries: nil, what: what))
     }
 
-    /// Copies a database, and checks its hash unless the catalog has.
+    /// Whether a base can be read in place of the result. A member's database is always copied, because it may be in use.
+    private func isResult(_ database: DatabaseSummary, _ base: ReplayBase) -> Bool {
+        if case .revision(let revision) = self.goal, database.revision != revision { return false }
+        return self.part.context.readsSnapshotInPlace && database.file.hasHash && !base.replays
+    }
+
+    /// False if the catalog has checked it.
+    private func needsHashCheck(_ database: DatabaseSummary) -> Bool {
+        let isHashed = database.source == 0 && self.part.backups?.snapshotState == .hashed
+        return database.file.hasHash && !isHashed && !self.part.input.skipsHashCheck
+    }
+
+    /// Copies a database, and checks its hash.
     private mutating func copy(_ database: DatabaseSummary) throws(RecoveryError) {
         let (file, part) = (database.file, self.part)
         if !part.input.skipsHashCheck, !file.hasHash, self.evidence.sources[database.source].kind == .database {
             self.report.notes.append("\(file.path) has no hash; its pages and rows were checked")
         }
-        let isHashed = database.source == 0 && part.backups?.snapshotState == .hashed
-        guard file.hasHash, !isHashed, !part.input.skipsHashCheck else {
-            return try part.writer.copy(file, progress: part.progress)
-        }
+        guard self.needsHashCheck(database) else { return try part.writer.copy(file, progress: part.progress) }
         let hash = try RecoveryError.onDisk { () throws(DiskError) in
             try part.writer.copy(snapshot: file.path, progress: part.progress)
         }
@@ -310,23 +340,20 @@ struct StateBuilder {
         throw RecoveryError(.damaged, file.path, at: damage.offset, damage.reason)
     }
 
-    /// Checks the pages and rows of the copy, before anything is replayed onto them.
-    private func checkCopy(of original: DatabaseFile, needsTotals: Bool) throws(RecoveryError) -> DatabaseFacts {
-        try self.part.writer.readCopy(of: original) { copy throws(RecoveryError) in
-            let facts = try DatabaseSurvey.run(
-                copy, disk: self.part.disk, needsTotals: needsTotals, progress: self.part.progress)
-            try facts.findings.requireNoDamage()
-            if !self.part.input.skipsHashCheck, let damage = try self.disagreement(facts, copy) {
-                let advice = try self.part.isWholeHistory() ? HistoryPart.wholeHistoryAdvice : ""
-                var error = RecoveryError(
-                    damage,
-                    "; give the directory of *.wal files with an older snapshot, or another member's data directory\(advice). "
-                        + "--skip-hash-check uses this database anyway")
-                error.isAtWrongRow = true
-                throw error
-            }
-            return facts
+    /// Checks the pages and rows of a base, before anything is replayed onto them.
+    private func check(_ file: DatabaseFile, needsTotals: Bool) throws(RecoveryError) -> DatabaseFacts {
+        let facts = try DatabaseSurvey.run(file, disk: self.part.disk, needsTotals: needsTotals, progress: self.part.progress)
+        try facts.findings.requireNoDamage()
+        if !self.part.input.skipsHashCheck, let damage = try self.disagreement(facts, file) {
+            let advice = try self.part.isWholeHistory() ? HistoryPart.wholeHistoryAdvice : ""
+            var error = RecoveryError(
+                damage,
+                "; give the directory of *.wal files with an older snapshot, or another member's data directory\(advice). "
+                    + "--skip-hash-check uses this database anyway")
+            error.isAtWrongRow = true
+            throw error
         }
+        return facts
     }
 
     /// Whether the base is a built database that needs no entry. A replay would load all its keys to find that out.
@@ -353,6 +380,7 @@ struct StateBuilder {
     }
 
     private mutating func record(_ facts: DatabaseFacts) {
+        self.facts = facts
         self.report.hashKV = facts.hashKV
         self.report.revision = facts.revision
         self.report.compactRevision = facts.compactRevision

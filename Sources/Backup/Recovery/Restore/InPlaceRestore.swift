@@ -1,8 +1,10 @@
-internal import Backups
+package import Backups
 internal import EtcdFiles
 package import Platform
+internal import Store
 
-/// Turns a ``BuiltDatabase`` into the data directory of a cluster with one member, without reading its keys. Every call blocks.
+/// Turns a ``BuiltDatabase`` into the data directory of a cluster with one member, usually without reading its keys. Every
+/// call blocks.
 ///
 /// Unlike ``Restore/run(_:disk:progress:)``, it never loses the database. After a failure or a crash it can be repeated, also
 /// for another member. The controller needs that, because the old members are gone by then, and the backups may be too.
@@ -16,9 +18,13 @@ package struct InPlaceRestore {
         self.disk = disk
     }
 
-    /// The data directory. It is complete once ``become(_:startingAt:release:)`` has returned; the caller syncs and renames it.
+    /// The data directory. It is complete once `become` has returned; the caller syncs and renames it.
     package var directory: String { "\(self.path).part" }
     private var database: String { "\(self.directory)/member/snap/db" }
+
+    /// Where the builds of a directory save their key index. It need not follow a database's renames: the member uses it only
+    /// if it has the stamp of the database.
+    package static func indexCache(in directory: String) -> String { "\(directory)/\(IndexImage.fileName)" }
 
     /// Whether the database is at its path, or already in the data directory.
     package func exists() throws(DiskError) -> Bool {
@@ -66,8 +72,10 @@ package struct InPlaceRestore {
     /// - Parameters:
     ///   - revision: Must be the same in every attempt. Earlier revisions are marked as compacted. Nil for no bump.
     ///   - rootPassword: Nil to keep the one in the data.
+    ///   - dropsHistory: Whether a database of so many bytes is worth the time to write it again without its history.
     package func become(
-        _ cluster: NewCluster, startingAt revision: Int64?, release: EtcdLevel?, rootPassword: String? = nil
+        _ cluster: NewCluster, startingAt revision: Int64?, release: EtcdLevel?, rootPassword: String? = nil,
+        progress: ProgressReport? = nil, dropsHistory: (Int64) -> Bool = { _ in false }
     ) throws(RecoveryError) {
         precondition(cluster.members.count == 1, "the ID of a larger cluster depends on the restored keys")
         let (member, parent) = ("\(self.directory)/member", parentDirectory(of: self.path))
@@ -85,9 +93,33 @@ package struct InPlaceRestore {
             }
         }
         let identity = ClusterIdentity(cluster)
+        let directory = try DataDirectoryWriter(self.path, disk: self.disk)
+        let file = try directory.databaseFile()
         let writer = NewClusterWriter(
             identity: identity, bumpedRevision: revision, marksCompacted: true, release: release, rootPassword: rootPassword)
-        _ = try writer.run(self.database, disk: self.disk, options: BoltDatabase.Options())
-        try DataDirectoryWriter(self.path, disk: self.disk).writeLog(identity)
+        let copy = revision != nil && dropsHistory(file.imageSize) ? self.denseCopy(of: file, writer, progress) : nil
+        if let copy {
+            try RecoveryError.onDisk { () throws(DiskError) in
+                try self.disk.rename(copy, to: self.database)
+                try self.disk.syncDirectory("\(member)/snap")
+            }
+        } else {
+            _ = try writer.run(self.database, disk: self.disk, options: BoltDatabase.Options())
+        }
+        try directory.writeLog(identity)
+        if copy == nil { try? self.disk.rename(Self.indexCache(in: parent), to: Self.indexCache(in: member)) }
+    }
+
+    /// Writes a copy that can take the database's place: it is durable, and has the new cluster's identity.
+    /// - Returns: Its path. Nil after any error too, because the database may be all that is left, and can be served as it is.
+    private func denseCopy(of file: DatabaseFile, _ writer: NewClusterWriter, _ progress: ProgressReport?) -> String? {
+        guard let facts = try? DatabaseSurvey.run(file, disk: self.disk, needsTotals: false, progress: progress),
+            let path = try? DenseCopy(file, facts)?.writeBesideSource(disk: self.disk, progress: progress)
+        else { return nil }
+        var writer = writer
+        writer.isDense = true
+        if (try? writer.run(path, disk: self.disk, options: BoltDatabase.Options())) != nil { return path }
+        try? self.disk.remove(path)
+        return nil
     }
 }

@@ -16,12 +16,15 @@ struct NewClusterWriter {
     let release: EtcdLevel?
     /// Replaces the password of the user root, if the data has that user. Whoever runs the new cluster may not know the old one.
     var rootPassword: String?
+    /// Whether the database is a ``DenseCopy``, in which the compaction has nothing left to do.
+    var isDense = false
 
     /// - Returns: What was dropped or changed of the old cluster's, in words. The alarm NOSPACE is raised again by the first
     ///   write where the cause is still there, and would keep the new cluster from writing where it is not. CORRUPT stays:
     ///   whether it holds is not known.
     func run(_ path: String, disk: any Disk, options: BoltDatabase.Options = .unsynced) throws(RecoveryError) -> [String] {
-        try inDatabase { () throws(BoltError) in
+        precondition(!self.isDense || self.marksCompacted && self.bumpedRevision != nil, "dropped history is compacted")
+        return try inDatabase { () throws(BoltError) in
             let database = try BoltDatabase.open(path, disk: disk, options: options)
             let transaction = try database.begin()
             for name in [
@@ -39,7 +42,12 @@ struct NewClusterWriter {
                 if self.marksCompacted {
                     try transaction.put(Array("scheduledCompactRev".utf8), key, in: Array("meta".utf8))
                 }
+                if self.isDense { try transaction.put(Array("finishedCompactRev".utf8), key, in: Array("meta".utf8)) }
             }
+            // Otherwise the member reads every page before it starts, to find the free ones.
+            transaction.savesFreelist = true
+            // A saved key index stays valid, because no row is removed.
+            transaction.stamp = database.stamp
             try transaction.commit()
             try database.close()
             return notes

@@ -130,7 +130,7 @@ extension RestoredPoint {
 extension TimelineOrigin {
     fileprivate var subject: String { "\(self.external == nil ? "cluster" : "timeline") \(self.timelineID)" }
 
-    /// Records what ``InPlaceRestore/become(_:startingAt:release:rootPassword:)`` does with these arguments.
+    /// Records what ``InPlaceRestore`` does with these arguments.
     package init(_ cluster: NewCluster, from parent: RestoredPoint, startRevision: Int64, release: EtcdLevel?) {
         precondition(cluster.members.count == 1 && cluster.members[0].peerURLs.count == 1, "the record has one peer URL")
         self.init(

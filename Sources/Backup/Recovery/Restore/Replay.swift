@@ -98,7 +98,13 @@ struct Replay {
         }
         // Otherwise the store holds one entry too many, and everything before that entry is committed.
         if store.revision == outcome.revision { try store.commit() }
-        if self.replica != nil, !self.isDryRun { try store.saveFreelist() }
+        if let path = self.part.context.indexCachePath, !self.isDryRun, store.revision == outcome.revision,
+            store.sizeBytes >= self.part.context.indexCacheBytes
+        {
+            try store.saveIndex(to: path, disk: self.part.disk)
+        } else if self.replica != nil, !self.isDryRun {
+            try store.saveFreelist()
+        }
         outcome.isAuthEnabled = store.isAuthEnabled
         try store.close()
         isClosed = true

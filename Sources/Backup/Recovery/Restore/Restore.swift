@@ -10,10 +10,12 @@ package enum Restore {
     package static func run(
         _ request: RestoreRequest, context: ReadContext = ReadContext(), disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> RestoreReport {
-        try self.build(request, context, disk, progress) { built throws(RecoveryError) in
+        var context = context
+        context.readsSnapshotInPlace = request.dropsHistory
+        return try self.build(request, context, disk, progress) { built throws(RecoveryError) in
             try built.chooseBump(request)
             let identity = try built.chooseIdentity(request.cluster)
-            try built.becomeNewCluster(identity, release: request.release)
+            try built.becomeNewCluster(identity, release: request.release, progress: progress)
             try built.writer.writeLog(identity)
             built.report.clusterID = hexadecimal(identity.clusterID)
             built.report.memberID = hexadecimal(identity.memberID)
@@ -29,10 +31,12 @@ package enum Restore {
     ) throws(RecoveryError) -> RestoreReport {
         let output = SnapshotFileWriter(path: request.dataDirectory, disk: disk)
         try output.checkIsFree()
-        var built = try self.build(request, ReadContext(), disk, progress)
+        var context = ReadContext()
+        context.readsSnapshotInPlace = request.dropsHistory
+        var built = try self.build(request, context, disk, progress)
         defer { try? built.writer.abandon() }
         try built.chooseBump(request)
-        try built.becomeNewCluster(ClusterIdentity(SnapshotFileWriter.cluster), release: request.release)
+        try built.becomeNewCluster(ClusterIdentity(SnapshotFileWriter.cluster), release: request.release, progress: progress)
         func writeLosses(of report: RestoreReport) throws(RecoveryError) {
             guard report.salvage != nil else { return }
             try RecoveryError.onDisk { () throws(DiskError) in
@@ -135,7 +139,7 @@ extension BuiltState {
     fileprivate mutating func chooseBump(_ request: RestoreRequest) throws(RecoveryError) {
         self.report.bump = RevisionBump.amount(request.bump, self.bumpEvidence)
         self.report.bumpReason = request.bump == .fromEvidence ? self.bumpReason : "as requested"
-        self.report.isMarkedCompacted = request.marksCompacted && self.report.bump > 0
+        self.report.isMarkedCompacted = request.dropsHistory
         let (start, overflow) = self.report.revision.addingReportingOverflow(self.report.bump)
         guard !overflow, start < Int64.max / 2 else {
             throw RecoveryError(.refused, "", "--bump-revision \(self.report.bump) leaves no room for further revisions")
@@ -161,12 +165,8 @@ extension BuiltState {
     fileprivate mutating func chooseIdentity(_ cluster: NewCluster) throws(RecoveryError) -> ClusterIdentity {
         let identity = ClusterIdentity(cluster)
         guard identity.members.count > 1 else { return identity }
-        if self.report.hashKV == nil {
-            // The other members may be restored without a built database, and must get the same cluster ID.
-            let facts = try DatabaseSurvey.run(self.state.file, disk: self.state.disk)
-            try facts.findings.requireNoDamage()
-            self.report.hashKV = facts.hashKV
-        }
+        // The other members may be restored without a built database, and must get the same cluster ID.
+        if self.report.hashKV == nil { self.report.hashKV = try self.survey(needsTotals: true, progress: nil).hashKV }
         let restored = try RestoredState(self.state.file, report: self.report, disk: self.state.disk)
         // etcdutl keeps the alarm NOSPACE, which is dropped here.
         let isAsByEtcdutl = self.isUnchangedSnapshot && self.report.bump == 0 && !restored.hasAlarms
@@ -174,10 +174,42 @@ extension BuiltState {
         return isAsByEtcdutl ? identity : identity.bound(to: restored.digest)
     }
 
-    fileprivate mutating func becomeNewCluster(_ identity: ClusterIdentity, release: EtcdLevel?) throws(RecoveryError) {
+    /// Reads and checks the state's file.
+    private mutating func survey(needsTotals: Bool, progress: ProgressReport?) throws(RecoveryError) -> DatabaseFacts {
+        let facts = try DatabaseSurvey.run(self.state.file, disk: self.state.disk, needsTotals: needsTotals, progress: progress)
+        try facts.findings.requireNoDamage()
+        self.facts = facts
+        return facts
+    }
+
+    /// Makes a ``DenseCopy`` of the state the writer's database, unless that has the state already and gains little.
+    /// - Returns: Whether it did.
+    private mutating func dropHistory(progress: ProgressReport?) throws(RecoveryError) -> Bool {
+        let (source, disk, database) = (self.state.file, self.state.disk, self.writer.database)
+        let facts = if let facts { facts } else { try self.survey(needsTotals: false, progress: progress) }
+        guard let copy = DenseCopy(source, facts) else {
+            throw RecoveryError(.damaged, source.path, "not all of its rows can be read")
+        }
+        if source.path == database {
+            guard let path = try copy.writeBesideSource(disk: disk, progress: progress) else { return false }
+            try RecoveryError.onDisk { () throws(DiskError) in try disk.rename(path, to: database) }
+        } else {
+            do throws(RecoveryError) { try copy.write(to: database, disk: disk, progress: progress) } catch {
+                try? self.writer.abandon()
+                throw error
+            }
+        }
+        self.report.databaseBytes = try self.writer.databaseFile().imageSize
+        return true
+    }
+
+    fileprivate mutating func becomeNewCluster(
+        _ identity: ClusterIdentity, release: EtcdLevel?, progress: ProgressReport?
+    ) throws(RecoveryError) {
+        let isDense = self.report.isMarkedCompacted ? try self.dropHistory(progress: progress) : false
         let cluster = NewClusterWriter(
             identity: identity, bumpedRevision: self.report.bump > 0 ? self.report.startRevision : nil,
-            marksCompacted: self.report.isMarkedCompacted, release: release)
+            marksCompacted: self.report.isMarkedCompacted, release: release, isDense: isDense)
         self.report.notes += try cluster.run(self.writer.database, disk: self.state.disk)
         if self.report.isAuthEnabled {
             self.report.notes.append("authentication is enabled in it: users and passwords are restored too")

@@ -39,6 +39,12 @@ package struct RestoreRequest: Sendable, Hashable {
         self.marksCompacted = bump != .by(0)
     }
 
+    /// Whether no client can read the restored history, so that it is left out.
+    var dropsHistory: Bool {
+        if case .by(let amount) = self.bump, amount <= 0 { return false }
+        return self.marksCompacted
+    }
+
     package subscript<Value>(dynamicMember keyPath: WritableKeyPath<HistoryInput, Value>) -> Value {
         get { self.input[keyPath: keyPath] }
         set { self.input[keyPath: keyPath] = newValue }

@@ -80,6 +80,17 @@ final class StoreReplay {
         }
     }
 
+    /// The same, and lets a native member skip its scan of all rows. Everything must be committed.
+    func saveIndex(to path: String, disk: any Disk) throws(RecoveryError) {
+        if let image = IndexImage(self.store) {
+            let stamp = UInt64.random(in: 1 ... .max)
+            StampedFile(path, format: IndexImage.format, disk: disk)
+                .write(stamp: stamp, freeBytes: { freeBytes(at: path) }, image.encode)
+            self.backend.bolt.indexStamp = IndexStamp(stamp, of: image)
+        }
+        try self.saveFreelist()
+    }
+
     /// Commits the rows that were overwritten, and has the store read them.
     func commitOverwrittenRows() throws {
         try self.commit()
@@ -209,7 +220,7 @@ private final class BatchBackend: Backend {
     let bolt: BoltBackend
     var undoLog: UndoLog?
     var recordsUndo = true
-    private(set) var pendingBytes = 0
+    var pendingBytes: Int { self.bolt.changedBytes + self.bolt.rewrittenBytes + Self.rowOverhead * self.bolt.changes }
 
     init(_ bolt: BoltBackend) {
         self.bolt = bolt
@@ -218,31 +229,20 @@ private final class BatchBackend: Backend {
     func commit() throws(StoreError) {
         do { if self.recordsUndo { try self.undoLog?.commit() } } catch { throw .fatal(error.description) }
         try self.bolt.commit()
-        self.pendingBytes = 0
     }
 
     func endDryRun() throws(StoreError) {
         self.recordsUndo = true
-        self.pendingBytes = 0
         try self.bolt.rollback()
     }
 
     func put(_ key: [UInt8], _ value: [UInt8], in bucket: Bucket) throws(StoreError) {
-        self.pendingBytes += Self.rowOverhead + key.count + value.count
         // The row of a revision is written only once.
         try self.recordUndo(of: key, in: bucket, isNew: bucket == .key)
         try self.bolt.put(key, value, in: bucket)
     }
 
-    /// Removing a row copies its page into memory. The row and the one after it stand for that page.
     func remove(_ key: [UInt8], in bucket: Bucket) throws(StoreError) {
-        var (rows, bytes) = (0, Self.rowOverhead)
-        try self.bolt.forEach(in: bucket, from: key, to: nil) { (_, value) throws(StoreError) in
-            bytes += value.byteCount
-            rows += 1
-            return rows < 2
-        }
-        self.pendingBytes += bytes
         try self.recordUndo(of: key, in: bucket, isNew: false)
         try self.bolt.remove(key, in: bucket)
     }

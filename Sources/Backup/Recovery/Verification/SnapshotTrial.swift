@@ -36,6 +36,8 @@ package enum SnapshotTrial {
         try self.checkHash(manifest, path, disk, progress)
         var request = RestoreRequest(from: [path], to: scratch)
         request.skipsHashCheck = true
+        // The member's hash covers history.
+        request.marksCompacted = false
         let report = try Restore.run(request, disk: disk, progress: progress)
         let duration = uptime() - start
         guard report.revision == manifest.contents.reached else {

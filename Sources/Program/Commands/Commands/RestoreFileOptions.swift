@@ -65,7 +65,7 @@ struct RestoreFileOptions: ParsableArguments {
             switch value {
             case .markCompacted:
                 "Mark the revisions that --bump-revision skips as compacted. This is the default if it skips any."
-            case .noMarkCompacted: "Do not mark the revisions that --bump-revision skips as compacted."
+            case .noMarkCompacted: "Keep the history, and do not mark the revisions that --bump-revision skips as compacted."
             }
         }
     }

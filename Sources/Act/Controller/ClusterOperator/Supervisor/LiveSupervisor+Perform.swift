@@ -107,7 +107,8 @@ extension LiveSupervisor {
             let isReadable = await self.rootPassword(of: cluster) != nil
             let password = isReadable ? try await self.authorities.keepRootPassword(of: cluster) : nil
             try await self.stores.holdingBackups(of: places, and: restoration.from) {
-                try await self.restorer.restore(restoration, of: self.key, places, rootPassword: password, report)
+                try await self.restorer.restore(
+                    restoration, of: self.key, places, rootPassword: password, quota: cluster.spec.storage.quota, report)
             }
         case .makeAuthority(let ends, let signs):
             try await self.authorities.make(for: cluster, ends: ends, signs: signs)

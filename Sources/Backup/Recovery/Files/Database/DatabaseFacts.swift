@@ -60,6 +60,10 @@ package struct DatabaseFacts: Sendable, Hashable {
     package var keys: Int64 = 0
     /// HashKV at the last revision; nil where rows cannot all be read.
     package var hashKV: UInt32?
+    /// The rows that are not the last of a live key; nil if not all pages can be read.
+    var deadRows: RowSet?
+    /// Of all keys and values in all buckets; see ``BoltEntry/checksum(continuing:)``.
+    var checksum: UInt32 = 0
     package var members: [MemberRecord] = []
     var removedMembers: [UInt64] = []
     package var leases: [LeaseRecord] = []

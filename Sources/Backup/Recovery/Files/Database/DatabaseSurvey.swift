@@ -73,7 +73,7 @@ struct DatabaseSurvey {
         var cluster = ClusterRows(file: self.source.path)
         var isWhole = true
         do throws(BoltError) {
-            let report = try self.check(database, &ledger, &cluster)
+            let report = try self.check(database, &ledger, &cluster, &facts.checksum)
             facts.pages = report.pages
             facts.freePages = report.freePages
         } catch  where error.cause == nil {
@@ -99,7 +99,9 @@ struct DatabaseSurvey {
             }
             facts.keys = totals.live
             facts.hashKV = totals.hash
+            facts.deadRows = totals.deadRows
         } else {
+            facts.deadRows = isWhole ? ledger.deadRows : nil
             facts.keys = ledger.table.live
         }
         if let prefixDepth {
@@ -146,13 +148,14 @@ struct DatabaseSurvey {
     }
 
     private mutating func check(
-        _ database: BoltFile, _ ledger: inout RowLedger, _ cluster: inout ClusterRows
+        _ database: BoltFile, _ ledger: inout RowLedger, _ cluster: inout ClusterRows, _ checksum: inout UInt32
     ) throws(BoltError) -> BoltReport {
         let (path, progress, pageSize) = (self.source.path, self.progress, Int64(database.meta.pageSize))
         let key = Array("key".utf8)
         var findings = self.findings
         defer { self.findings = findings }
         return try database.check { (buckets, entry) throws(BoltError) in
+            checksum = entry.checksum(continuing: checksum)
             guard buckets.count == 1, let bucket = buckets.first else { return }
             if bucket.elementsEqual(key) {
                 ledger.add(entry, &findings)

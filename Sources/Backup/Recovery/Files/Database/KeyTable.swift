@@ -1,4 +1,4 @@
-/// What the last row of each key said, in 24 bytes a key, for a bounded number of keys.
+/// What the last row of each key said, and where it is, in 32 bytes a key, for a bounded number of keys.
 ///
 /// A key is known by a hash of 64 bits with a seed of its own for each process: that two of four million keys share one
 /// happens once in two million files, and cannot be brought about by whoever writes the file. Where keys are too many, the
@@ -21,10 +21,11 @@ struct KeyTable {
         /// 0 where empty.
         var hash: UInt64 = 0
         var latest = Latest(revision: 0, create: 0, version: 0)
+        var row = RowSet.Row(position: 0, size: 0)
     }
 
-    /// About 100 MB.
-    static let standardLimit = 2_500_000
+    /// About 130 MB.
+    static let standardLimit = 3_000_000
 
     /// Tables by the hash's top bits, so that growing one copies little.
     private static let shards = 64
@@ -61,22 +62,27 @@ struct KeyTable {
     /// Keeps the newest row of a key in scope.
     /// - Returns: The row before it.
     mutating func update(_ hash: UInt64, _ latest: Latest) -> Latest? {
+        self.update(hash, latest, RowSet.Row(position: 0, size: 0))?.latest
+    }
+
+    /// The same, with the places of both rows.
+    mutating func update(_ hash: UInt64, _ latest: Latest, _ row: RowSet.Row) -> (latest: Latest, row: RowSet.Row)? {
         let shard = Self.shard(hash)
         if self.counts[shard] * 4 >= self.tables[shard].count * 3 { self.grow(shard) }
         // The bit says that the slot is in use; the shard is known by others.
         let mark = hash | 1 << 63
         guard let index = Self.find(mark, in: self.tables[shard]) else { preconditionFailure("a table always has room") }
         if self.tables[shard][index].hash == mark {
-            let previous = self.tables[shard][index].latest
-            self.tables[shard][index].latest = latest
-            if previous.isTombstone, previous.revision == latest.revision {
+            let previous = self.tables[shard][index]
+            self.tables[shard][index] = Slot(hash: mark, latest: latest, row: row)
+            if previous.latest.isTombstone, previous.latest.revision == latest.revision {
                 if self.recreated.revision != latest.revision { self.recreated = (latest.revision, []) }
                 self.recreated.keys.insert(hash)
             }
             if latest.isTombstone { self.recreated.keys.remove(hash) }
-            return previous
+            return (previous.latest, previous.row)
         }
-        self.tables[shard][index] = Slot(hash: mark, latest: latest)
+        self.tables[shard][index] = Slot(hash: mark, latest: latest, row: row)
         self.counts[shard] += 1
         self.count += 1
         if self.count > self.limit && self.partBits < 16 { self.halve() }

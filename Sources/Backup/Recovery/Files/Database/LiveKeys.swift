@@ -4,7 +4,7 @@ package import Platform
 
 /// Reads the current value of every key in a database, without the earlier versions and the deleted keys that it still has.
 package enum LiveKeys {
-    /// Calls `body` once for each key, in no particular order. It holds one value at a time, and a table of at most about 100 MB:
+    /// Calls `body` once for each key, in no particular order. It holds one value at a time, and a table of at most about 130 MB:
     /// a database with more keys is read in several rounds. Blocks.
     /// - Parameters:
     ///   - path: A snapshot, a database file, or a data directory, whose WAL is not read.

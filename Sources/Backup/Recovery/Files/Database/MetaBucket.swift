@@ -54,6 +54,11 @@ extension BoltEntry {
     /// Where the value stands in the file.
     var valueOffset: Int64 { self.offset + Int64(self.key.count) }
 
+    /// Adds the key and the value to a CRC-32C.
+    func checksum(continuing crc: UInt32) -> UInt32 {
+        CRC32C.checksum(self.value, continuing: CRC32C.checksum(self.key, continuing: crc))
+    }
+
     /// A row of bucket `key` as a watch reports it.
     package func event(_ revision: Revision, of file: String) throws(BoltError) -> WatchEvent {
         do { return WatchEvent(type: revision.isTombstone ? .delete : .put, kv: try KeyValue(decoding: self.value)) } catch {

@@ -26,6 +26,8 @@ struct RowLedger {
     private(set) var tombstones: Int64 = 0
     private(set) var highest: Int64 = 0
     private(set) var hasBump = false
+    /// The rows that are not the last of a live key. Of keys that the table has given up, only ``totals`` has them all.
+    private(set) var deadRows = RowSet()
     /// Whether a row could not be read, or may be missing.
     var isIncomplete = false
 
@@ -33,7 +35,6 @@ struct RowLedger {
     private var old: UInt32
     private var new: UInt32 = 0
     private var newBytes: Int64 = 0
-    private var oldRows: Int64 = 0
     private var hasSuperseded = false
     private var references: [UInt64: (lease: Int64, offset: Int64)]?
 
@@ -65,13 +66,19 @@ struct RowLedger {
         if let contradiction { findings.add(self.file, at: row.valueOffset, contradiction) }
         self.follow(row, &findings)
         self.highest = max(self.highest, row.revision.main)
-        if row.revision.isTombstone { self.tombstones += 1 }
+        let place = RowSet.Row(position: self.rows - 1, size: row.size)
+        if row.revision.isTombstone {
+            self.tombstones += 1
+            self.deadRows.insert(place)
+        }
         if row.isBump { self.hasBump = true }
 
         let hash = KeyTable.hash(row.key)
         let isOld = row.revision.main <= self.meta.compactRevision
         if self.table.covers(hash) {
-            let previous = self.table.update(hash, row.latest)
+            let replaced = self.table.update(hash, row.latest, place)
+            let previous = replaced?.latest
+            if let replaced { self.deadRows.insert(replaced.row) }
             if let previous, previous.revision <= self.meta.compactRevision { self.hasSuperseded = true }
             if contradiction == nil, !row.isBump, !isOld || previous != nil, let what = row.contradiction(after: previous) {
                 findings.add(self.file, at: row.valueOffset, what)
@@ -118,15 +125,14 @@ struct RowLedger {
 
     private mutating func hash(_ entry: BoltEntry, _ row: KeyRow, isOld: Bool) {
         if isOld {
-            self.oldRows += 1
             if row.revision.isTombstone {
                 if row.revision.main == self.meta.compactRevision { return }
                 self.hasSuperseded = true
             }
-            self.old = CRC32C.checksum(entry.value, continuing: CRC32C.checksum(entry.key, continuing: self.old))
+            self.old = entry.checksum(continuing: self.old)
         } else {
             self.newBytes += Int64(row.size)
-            self.new = CRC32C.checksum(entry.value, continuing: CRC32C.checksum(entry.key, continuing: self.new))
+            self.new = entry.checksum(continuing: self.new)
         }
     }
 
@@ -144,70 +150,38 @@ struct RowLedger {
         var hash: UInt32?
         /// Keys that live at the last revision.
         var live: Int64
+        var deadRows: RowSet
     }
 
-    /// Goes over the bucket again as often as it takes.
+    /// Goes over the bucket again as often as it takes: once for each further part of the keys, and once for the hash.
     func totals(
         _ database: BoltFile, _ findings: inout FindingLog, progress: (Int64) -> Void
     ) throws(BoltError) -> Totals {
-        let bump: Int64 = self.hasBump ? 1 : 0
-        if self.table.partBits == 0 {
-            let live = self.table.live
-            guard !self.isIncomplete else { return Totals(hash: nil, live: live - bump) }
-            var old = self.old
-            if self.hasSuperseded, live > self.table.recreated(at: self.highest) {
-                old = Self.seed
-                try self.forEachOld(database, progress) { entry, row in
-                    guard self.table.latest(KeyTable.hash(row.key))?.revision == row.revision.main else { return }
-                    old = CRC32C.checksum(entry.value, continuing: CRC32C.checksum(entry.key, continuing: old))
-                }
-            }
-            return Totals(hash: CRC32C.joined(old, self.new, secondCount: self.newBytes), live: live - bump)
+        var (live, recreated) = (self.table.live, self.table.recreated(at: self.highest))
+        var (deadRows, hasSuperseded) = (self.deadRows, self.hasSuperseded)
+        for part in 1..<(1 as UInt64) << UInt64(self.table.partBits) {
+            let other = try self.round(part, deadRows, database, &findings)
+            live += other.table.live
+            recreated += other.table.recreated(at: self.highest)
+            deadRows = other.deadRows
+            hasSuperseded = hasSuperseded || other.hasSuperseded
         }
-        return try self.totalsInParts(database, &findings, progress)
+        var totals = Totals(hash: nil, live: live - (self.hasBump ? 1 : 0), deadRows: deadRows)
+        guard !self.isIncomplete else { return totals }
+        let old = hasSuperseded && live > recreated ? try self.hashOld(database, without: deadRows, progress) : self.old
+        totals.hash = CRC32C.joined(old, self.new, secondCount: self.newBytes)
+        return totals
     }
 
-    /// Where keys are too many for one table: a round for each part of them, and a bit for each old row that counts.
-    private func totalsInParts(
-        _ database: BoltFile, _ findings: inout FindingLog, _ progress: (Int64) -> Void
-    ) throws(BoltError) -> Totals {
-        var counts = [UInt64](repeating: 0, count: Int(self.oldRows / 64) + 1)
-        var (live, recreated): (Int64, Int64) = (0, 0)
-        for part in 0..<(1 as UInt64) << UInt64(self.table.partBits) {
-            let table = part == 0 ? self.table : try self.round(part, database, &findings)
-            live += table.live
-            recreated += table.recreated(at: self.highest)
-            var index = 0
-            try self.forEachOld(database, progress) { _, row in
-                let hash = KeyTable.hash(row.key)
-                if table.covers(hash), table.latest(hash)?.revision == row.revision.main {
-                    counts[index / 64] |= 1 << UInt64(index % 64)
-                }
-                index += 1
-            }
-        }
-        let bump: Int64 = self.hasBump ? 1 : 0
-        guard !self.isIncomplete else { return Totals(hash: nil, live: live - bump) }
-        var old = self.old
-        if live > recreated {
-            old = Self.seed
-            var index = 0
-            try self.forEachOld(database, progress) { entry, _ in
-                if counts[index / 64] & 1 << UInt64(index % 64) != 0 {
-                    old = CRC32C.checksum(entry.value, continuing: CRC32C.checksum(entry.key, continuing: old))
-                }
-                index += 1
-            }
-        }
-        return Totals(hash: CRC32C.joined(old, self.new, secondCount: self.newBytes), live: live - bump)
-    }
-
-    /// Goes over all rows for the keys of a part.
-    func round(_ part: UInt64, _ database: BoltFile, _ findings: inout FindingLog) throws(BoltError) -> KeyTable {
+    /// Goes over all rows for the keys of a part, and adds to the dead rows.
+    private func round(
+        _ part: UInt64, _ deadRows: RowSet, _ database: BoltFile, _ findings: inout FindingLog
+    ) throws(BoltError) -> RowLedger {
         let table = KeyTable(limit: .max, part: part, partBits: self.table.partBits)
         var ledger = RowLedger(file: self.file, meta: self.meta, leases: nil, table: table, last: self.last)
+        ledger.deadRows = deadRows
         try ledger.addRows(of: database, &findings)
-        return ledger.table
+        return ledger
     }
 
     /// Adds all rows up to the last revision that counts.
@@ -222,22 +196,22 @@ struct RowLedger {
 
     func round(_ part: UInt64, _ database: BoltFile) throws(BoltError) -> KeyTable {
         var findings = FindingLog()
-        return try self.round(part, database, &findings)
+        return try self.round(part, RowSet(), database, &findings).table
     }
 
-    /// Rows at or before the compacted revision that are no tombstones.
-    private func forEachOld(
-        _ database: BoltFile, _ progress: (Int64) -> Void, _ body: (BoltEntry, KeyRow) throws(BoltError) -> Void
-    ) throws(BoltError) {
-        guard let bucket = try database.root.bucket("key") else { return }
-        var cursor = bucket.cursor()
-        var count: Int64 = 0
-        while let entry = try cursor.next() {
-            let row = try KeyRow(entry, of: self.file)
-            if row.revision.main > self.meta.compactRevision { break }
-            count += 1
-            if count % 65536 == 0 { progress(count) }
-            if !row.revision.isTombstone { try body(entry, row) }
+    /// The checksum of the live rows at or before the compacted revision.
+    private func hashOld(_ database: BoltFile, without dead: RowSet, _ progress: (Int64) -> Void) throws(BoltError) -> UInt32 {
+        var cursor = try database.root.bucket("key")?.cursor()
+        var (hash, position) = (Self.seed, 0 as Int64)
+        while let entry = try cursor?.next(),
+            try Revision(entry.key, at: entry.offset, of: self.file).main <= self.meta.compactRevision
+        {
+            if !dead.contains(position) {
+                hash = entry.checksum(continuing: hash)
+            }
+            position += 1
+            if position % 65536 == 0 { progress(position) }
         }
+        return hash
     }
 }
