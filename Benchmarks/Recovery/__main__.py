@@ -1,13 +1,9 @@
 """Measures backups and restores against a bucket with 30 ms of latency. Run it with `scripts/checks/benchmark recovery`."""
 
 import argparse
-import contextlib
-import os
-import shutil
 import signal
 import sys
-import tempfile
-from collections.abc import Iterator
+from contextlib import AbstractContextManager
 from pathlib import Path
 
 import deletion
@@ -19,8 +15,9 @@ import limits
 import recovery_time
 import scenarios
 import worst
-from environment import BenchmarkError, Environment
+from environment import Environment
 from meter import MB
+from tables import print_columns
 
 PARTS = ["aged", "small", "large", "worst", "history", "external", "deletion", *recovery_time.PARTS]
 # They change this host's limits, so they run only when they are named.
@@ -63,20 +60,10 @@ def parse_arguments() -> argparse.Namespace:
     return parser.parse_args()
 
 
-@contextlib.contextmanager
-def environment(options: argparse.Namespace, part: str, mode: str, parent: Path | None = None) -> Iterator[Environment]:
-    root = Path(tempfile.mkdtemp(prefix="quorate-recovery-", dir=parent)).resolve()
-    print(f"{part}, {mode}" + (f", in {root}" if options.keep else ""), flush=True)
-    program = os.path.abspath(os.environ["QUORATE_BINARY"])
-    try:
-        with contextlib.closing(Environment(program, root, mode == "encrypted", verbose=options.keep)) as created:
-            yield created
-    except BenchmarkError as error:
-        log = (root / "controller.log").read_text().splitlines()[-10:]
-        sys.exit("\n".join([f"recovery benchmark: {error}", "The controller's last log lines:", *log]))
-    finally:
-        if not options.keep:
-            shutil.rmtree(root, ignore_errors=True)
+def environment(
+    options: argparse.Namespace, part: str, mode: str, parent: Path | None = None
+) -> AbstractContextManager[Environment]:
+    return Environment.temporary(f"{part}, {mode}", is_encrypted=mode == "encrypted", keep=options.keep, parent=parent)
 
 
 def measure_worst(options: argparse.Namespace, mode: str) -> dict[str, float]:
@@ -115,7 +102,7 @@ def measure_recovery_time(options: argparse.Namespace, mode: str, parts: list[st
                 try:
                     run.measure(parts)
                 finally:
-                    print_table({f"{name}, {engine}, {mode}": run.rows})
+                    print_columns({f"{name}, {engine}, {mode}": run.rows})
             rows |= {f"{name}, {engine}, {title}": value for title, value in run.rows.items()}
     return rows
 
@@ -206,18 +193,10 @@ def measure(options: argparse.Namespace, mode: str) -> dict[str, float]:
     return rows
 
 
-def print_table(columns: dict[str, dict[str, float]]) -> None:
-    print(f"\n| | {' | '.join(name.capitalize() for name in columns)} |\n|{' --- |' * (len(columns) + 1)}")
-    for title in next(iter(columns.values())):
-        values = [column[title] for column in columns.values()]
-        print(f"| {title} | {' | '.join(f'{value:.0f}' if value >= 100 else f'{value:.3g}' for value in values)} |")
-    print(flush=True)
-
-
 def main() -> None:
     options = parse_arguments()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    print_table({mode: measure(options, mode) for mode in options.mode or MODES})
+    print_columns({mode.capitalize(): measure(options, mode) for mode in options.mode or MODES})
 
 
 if __name__ == "__main__":

@@ -3,13 +3,12 @@
 import hashlib
 import os
 import resource
-import shutil
-import socket
 import subprocess
 import time
 from pathlib import Path
 
-from environment import BenchmarkError, Environment, etcd_directory, wait_for
+from environment import BenchmarkError, Environment
+from standalone import Member
 
 
 def restored_files(environment: Environment, snapshot_index: int) -> list[Path]:
@@ -48,20 +47,10 @@ def floor_cpu_seconds(environment: Environment, files: list[Path]) -> float:
 
 def restart_seconds(environment: Environment) -> float:
     """The time from a member's start on the restored data until its first write, without a controller."""
-    with socket.create_server(("127.0.0.1", 0)) as first, socket.create_server(("127.0.0.1", 0)) as second:
-        client, peer = (f"http://127.0.0.1:{listener.getsockname()[1]}" for listener in (first, second))
-    data = environment.root / "restarted"
-    flags = [f"--data-dir={data}", "--name=m", f"--initial-cluster=m={peer}", f"--initial-advertise-peer-urls={peer}"]
-    environment.run(environment.program, "restore-files", f"--from={environment.store}", *flags, *environment.identity_flags)
-    flags += [f"--listen-peer-urls={peer}", f"--listen-client-urls={client}", f"--advertise-client-urls={client}"]
-    flags += [f"--quota-backend-bytes={8 << 30}"]
-    program = [str(etcd_directory() / "etcd")] if environment.engine == "etcd" else [environment.program, "member"]
-    managed, environment.endpoint = environment.endpoint, client
-    with subprocess.Popen([*program, *flags], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as member:
-        try:
-            seconds = wait_for("the restarted member", lambda: environment.call("kv/put", key="aw==")["header"], timeout=120)
-        finally:
-            member.kill()
-            environment.endpoint = managed
-    shutil.rmtree(data)
+    member, managed = Member(environment, environment.engine), environment.endpoint
+    source = f"--from={environment.store}"
+    environment.run(environment.program, "restore-files", source, *member.identity, *environment.identity_flags)
+    with member:
+        seconds = member.start()
+    environment.endpoint = managed
     return seconds

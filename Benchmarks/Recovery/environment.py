@@ -8,12 +8,14 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
+import tempfile
 import time
 import urllib.parse
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager
 from pathlib import Path
-from typing import Any
+from typing import Any, Self
 
 import writer
 from bucket import Bucket
@@ -77,6 +79,27 @@ class Environment:
             self.run("age-keygen", "-o", "key.txt")
             self.recipient = self.run("age-keygen", "-y", "key.txt").strip()
             self.identity_flags = ["--identity", "key.txt"]
+
+    @classmethod
+    @contextlib.contextmanager
+    def temporary(
+        cls, title: str, program: str = "", is_encrypted: bool = False, keep: bool = False, parent: Path | None = None
+    ) -> Iterator[Self]:
+        """The default program is QUORATE_BINARY. A BenchmarkError ends the process with the last lines of the servers' logs."""
+        program = os.path.abspath(program or os.environ["QUORATE_BINARY"])
+        root = Path(tempfile.mkdtemp(prefix="quorate-benchmark-", dir=parent)).resolve()
+        print(title + (f", in {root}" if keep else ""), flush=True)
+        try:
+            with contextlib.closing(cls(program, root, is_encrypted, verbose=keep)) as created:
+                yield created
+        except BenchmarkError as error:
+            lines = [f"benchmark: {error}"]
+            for log in filter(Path.exists, [root / "controller.log", root / "member.log"]):
+                lines += [f"The last lines of {log.name}:", *log.read_text().splitlines()[-10:]]
+            sys.exit("\n".join(lines))
+        finally:
+            if not keep:
+                shutil.rmtree(root, ignore_errors=True)
 
     def run(self, *command: str, input: str = "") -> str:
         result = subprocess.run(
@@ -148,18 +171,21 @@ class Environment:
     def call(self, method: str, **request: object) -> dict[str, Any]:
         """Calls the member's JSON gateway."""
         address = urllib.parse.urlsplit(self.endpoint).netloc
-        with contextlib.closing(http.client.HTTPConnection(address, timeout=120)) as connection:
+        with contextlib.closing(http.client.HTTPConnection(address, timeout=600)) as connection:
             connection.request("POST", f"/v3/{method}", json.dumps(request))
             return dict(json.load(connection.getresponse()))
 
     def revision(self) -> int:
         return int(self.call("maintenance/status")["header"]["revision"])
 
-    def write(self, keys: Iterable[int], rate: float = 4000, sizes: tuple[int, int] = (2000, 10000)) -> int:
+    def count_keys(self) -> int:
+        return int(self.call("kv/range", key="AA==", range_end="AA==", count_only=True)["count"])
+
+    def write(self, keys: Iterable[int], rate: float = 4000, sizes: tuple[int, int] = (2000, 10000), batch: int = 1) -> int:
         """Returns the bytes of the keys and values."""
         numbers, before = list(keys), self.revision()
-        written = writer.write(self.endpoint, numbers, rate, sizes)
-        if self.revision() < before + len(numbers):
+        written = writer.write(self.endpoint, numbers, rate, sizes, batch)
+        if self.revision() < before + len(numbers) / batch:
             raise BenchmarkError("the member refused writes")
         return written
 

@@ -10,7 +10,6 @@ import signal
 import socket
 import ssl
 import sys
-import tempfile
 import time
 import urllib.parse
 from pathlib import Path
@@ -18,6 +17,7 @@ from typing import Any
 
 from environment import BenchmarkError, Environment, wait_for
 from meter import Cost, heap_bytes, measure
+from tables import print_columns
 
 MIB = 1 << 20
 # The controller observes a cluster less often after a minute without changes.
@@ -112,16 +112,8 @@ def measure_fleet(fleet: Fleet, count: int, seconds: int) -> dict[str, float]:
 
 
 def run(program: str, count: int, seconds: int) -> dict[str, float]:
-    print(f"{count} clusters, {program}", flush=True)
-    with (
-        tempfile.TemporaryDirectory(prefix="quorate-fleet-", ignore_cleanup_errors=True) as root,
-        contextlib.closing(Fleet(os.path.abspath(program), Path(root).resolve(), False, verbose=False)) as fleet,
-    ):
-        try:
-            return measure_fleet(fleet, count, seconds)
-        except BenchmarkError as error:
-            log = (fleet.root / "controller.log").read_text().splitlines()[-10:]
-            sys.exit("\n".join([f"fleet benchmark: {error}", "The controller's last log lines:", *log]))
+    with Fleet.temporary(f"{count} clusters, {program}", program) as fleet:
+        return measure_fleet(fleet, count, seconds)
 
 
 def ratios(first: dict[str, float], second: dict[str, float]) -> dict[str, float]:
@@ -147,10 +139,7 @@ def main() -> None:
             columns[f"{count} / baseline"] = ratios(current, baseline)
     if (most := max(options.clusters)) > (fewest := min(options.clusters)):
         columns[f"{most} / {fewest}"] = ratios(columns[f"{most} clusters"], columns[f"{fewest} clusters"])
-    print(f"\n| | {' | '.join(columns)} |\n|{' --- |' * (len(columns) + 1)}")
-    for title in next(iter(columns.values())):
-        values = [column[title] for column in columns.values()]
-        print(f"| {title} | {' | '.join(f'{value:.0f}' if value >= 100 else f'{value:.3g}' for value in values)} |")
+    print_columns(columns)
 
 
 if __name__ == "__main__":

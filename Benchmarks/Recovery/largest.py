@@ -126,7 +126,7 @@ class Largest:
         self.record(f"{title}, of which etcd's start, s", first_write - start_time(self.member()["pid"]))
         if ("/.replica" in (environment.root / "command.log").read_text()) != is_warm:
             raise BenchmarkError(f"{title}: the replica was {'not ' if is_warm else ''}used")
-        count = int(environment.call("kv/range", key="AA==", range_end="AA==", count_only=True)["count"])
+        count = environment.count_keys()
         if count != self.keys:
             raise BenchmarkError(f"the restored cluster has {count} keys instead of {self.keys}")
         shutil.rmtree(environment.members / "removed")

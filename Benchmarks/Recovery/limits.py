@@ -72,8 +72,8 @@ def page_cache_of(size: int) -> Iterator[None]:
         yield
 
 
-def evict(directory: Path) -> None:
-    """Drops the files below a directory from the page cache, except what is mapped."""
-    for path in directory.rglob("*"):
+def evict(target: Path) -> None:
+    """Drops a file, or those below a directory, from the page cache, except what is mapped or not yet written."""
+    for path in [target, *target.rglob("*")]:
         with contextlib.suppress(OSError), path.open("rb") as file:
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)

@@ -1,6 +1,9 @@
 """The little of the Protocol Buffers encoding that requests and WAL records need."""
 
+import functools
 
+
+@functools.lru_cache(maxsize=1 << 15)
 def varint(value: int) -> bytes:
     encoded = bytearray()
     while value > 0x7F:

@@ -177,8 +177,8 @@ def restores(environment: Environment, scale: float) -> RestoreResults:
     ]
     preview = environment.measure_request("preview --to-time", "restore", CLUSTER, "--to-time", target, expected=3)
     approval, first_write = approve(environment, "--to-time", target)
-    count = environment.call("kv/range", key="AA==", range_end="AA==", count_only=True)["count"]
-    if int(count) != keys + 1:
+    count = environment.count_keys()
+    if count != keys + 1:
         raise BenchmarkError(f"the restored cluster has {count} keys instead of {keys + 1}")
     snapshots = len(list(environment.store.glob("*.snapshot")))
     environment.apply(archive={})

@@ -1,11 +1,12 @@
 """Sends guarded transactions over gRPC, as kube-apiserver does."""
 
+import itertools
 import random
 import socket
 import struct
 import time
 import urllib.parse
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Sequence
 
 from protobuf import bytes_field, number_field
 
@@ -13,6 +14,11 @@ from protobuf import bytes_field, number_field
 DATA, HEADERS, SETTINGS, PING, WINDOW_UPDATE = 0, 1, 4, 6, 8
 END_STREAM, ACK, END_HEADERS = 1, 1, 4
 MAX_IN_FLIGHT = 100
+MAX_FRAME = 16384
+# A stream's initial window. Updates of it are ignored, so no request may be larger.
+MAX_MESSAGE = 65535
+# etcd's default for --max-txn-ops.
+MAX_OPERATIONS = 128
 # Hexadecimal text, which compresses to half its size.
 NOISE = random.Random(1).randbytes(1 << 20).hex().encode()
 REQUEST_HEADERS = b"".join(
@@ -32,10 +38,11 @@ def frame(kind: int, flags: int, stream: int, payload: bytes) -> bytes:
     return struct.pack(">IBI", len(payload) << 8 | kind, flags, stream) + payload
 
 
-def transaction(key: bytes, value: bytes) -> bytes:
-    """Puts a key unless its mod revision is 1, which no key's is."""
-    comparison = number_field(1, 3) + number_field(2, 2) + bytes_field(3, key) + number_field(6, 1)
-    return bytes_field(1, comparison) + bytes_field(2, bytes_field(2, bytes_field(1, key) + bytes_field(2, value)))
+def transaction(pairs: Sequence[tuple[bytes, bytes]]) -> bytes:
+    """Puts the keys and values unless the first key's mod revision is 1, which no key's is."""
+    comparison = number_field(1, 3) + number_field(2, 2) + bytes_field(3, pairs[0][0]) + number_field(6, 1)
+    puts = (bytes_field(2, bytes_field(2, bytes_field(1, key) + bytes_field(2, value))) for key, value in pairs)
+    return bytes_field(1, comparison) + b"".join(puts)
 
 
 class Connection:
@@ -52,16 +59,24 @@ class Connection:
 
     def send(self, request: bytes) -> None:
         message = struct.pack(">BI", 0, len(request)) + request
-        while self.in_flight >= MAX_IN_FLIGHT or self.window < len(message):
+        while self.in_flight >= MAX_IN_FLIGHT:
             self.receive()
         stream = self.next_stream
-        self.socket.sendall(frame(HEADERS, END_HEADERS, stream, REQUEST_HEADERS) + frame(DATA, END_STREAM, stream, message))
+        headers = frame(HEADERS, END_HEADERS, stream, REQUEST_HEADERS)
+        for start in range(0, len(message), MAX_FRAME):
+            part = message[start : start + MAX_FRAME]
+            while self.window < len(part):
+                self.receive()
+            self.socket.sendall(headers + frame(DATA, END_STREAM if start + len(part) == len(message) else 0, stream, part))
+            self.window -= len(part)
+            headers = b""
         self.next_stream += 2
-        self.window -= len(message)
         self.in_flight += 1
 
     def receive(self) -> None:
-        head, flags, stream = struct.unpack(">IBI", self.reader.read(9))
+        if len(header := self.reader.read(9)) < 9:
+            raise ConnectionResetError("the member closed the connection")
+        head, flags, stream = struct.unpack(">IBI", header)
         kind, payload = head & 0xFF, self.reader.read(head >> 8)
         if kind == WINDOW_UPDATE and stream == 0:
             self.window += int.from_bytes(payload, "big")
@@ -70,9 +85,12 @@ class Connection:
         elif kind == HEADERS and flags & END_STREAM:
             self.in_flight -= 1
 
-    def close(self) -> None:
+    def wait_for_responses(self) -> None:
         while self.in_flight:
             self.receive()
+
+    def close(self) -> None:
+        self.wait_for_responses()
         self.reader.close()
         self.socket.close()
 
@@ -84,22 +102,36 @@ def stored_object(kind: bytes, namespace: bytes, name: bytes, body: bytes = b"")
     return b"k8s\0" + bytes_field(1, type_meta) + bytes_field(2, bytes_field(1, metadata) + body)
 
 
-def write(endpoint: str, keys: Iterable[int], rate: float, sizes: tuple[int, int]) -> int:
-    """Writes each numbered key, at most `rate` a second, and returns the bytes of the keys and values.
-
-    Responses are not decoded: the caller checks the revision.
-    """
-    connection, generator = Connection(endpoint), random.Random(2)
-    began, written = time.monotonic(), 0
-    for count, number in enumerate(keys):
+def objects(keys: Iterable[int], sizes: tuple[int, int]) -> Iterator[tuple[bytes, bytes]]:
+    """The key and a value for each number: a ConfigMap whose data has a size in that range."""
+    generator = random.Random(2)
+    for number in keys:
         start = generator.randrange(len(NOISE) - sizes[1])
         namespace, name = b"n%d" % (number % 100), b"p%07d" % number
-        key = b"/registry/configmaps/%s/%s" % (namespace, name)
         entry = bytes_field(1, b"data") + bytes_field(2, NOISE[start : start + generator.randint(*sizes)])
-        value = stored_object(b"ConfigMap", namespace, name, bytes_field(3, entry))
+        yield (
+            b"/registry/configmaps/%s/%s" % (namespace, name),
+            stored_object(b"ConfigMap", namespace, name, bytes_field(3, entry)),
+        )
+
+
+def largest_batch(sizes: tuple[int, int]) -> int:
+    """How many objects of these sizes fit in one transaction."""
+    return min(MAX_OPERATIONS, MAX_MESSAGE // (sizes[1] + 150))
+
+
+def write(endpoint: str, keys: Iterable[int], rate: float, sizes: tuple[int, int], batch: int = 1) -> int:
+    """Writes each numbered key, at most `rate` a second, and returns the bytes of the keys and values.
+
+    A transaction has `batch` keys, which must differ. Responses are not decoded: the caller checks the revision.
+    """
+    connection, pending = Connection(endpoint), objects(keys, sizes)
+    began, count, written = time.monotonic(), 0, 0
+    while pairs := list(itertools.islice(pending, batch)):
         if (delay := began + count / rate - time.monotonic()) > 0:
             time.sleep(delay)
-        connection.send(transaction(key, value))
-        written += len(key) + len(value)
+        connection.send(transaction(pairs))
+        count += len(pairs)
+        written += sum(len(key) + len(value) for key, value in pairs)
     connection.close()
     return written
