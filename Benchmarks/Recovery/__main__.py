@@ -47,8 +47,12 @@ def parse_arguments() -> argparse.Namespace:
     )
     parser.add_argument("--cluster", action="append", choices=["external", "managed"], help="for `harm` (default: both)")
     parser.add_argument("--mode", action="append", choices=MODES, help="the kind of store (default: both)")
-    parser.add_argument("--segments", type=int, default=22_680, help="WAL segments in the aged store (default: %(default)s)")
-    parser.add_argument("--snapshots", type=int, default=720, help="snapshots in the aged store (default: %(default)s)")
+    parser.add_argument(
+        "--segments", type=int, default=scenarios.SEGMENTS, help="WAL segments in the aged store (default: %(default)s)"
+    )
+    parser.add_argument(
+        "--snapshots", type=int, default=scenarios.SNAPSHOTS, help="snapshots in the aged store (default: %(default)s)"
+    )
     parser.add_argument("--interval", type=int, default=300, help="`worst`: seconds between scheduled snapshots (default: 300)")
     parser.add_argument(
         "--scale", type=float, default=10, help="`worst`: the database's size; 1 is `small` (default: 10, `large`)"

@@ -2,12 +2,12 @@
 
 import hashlib
 import os
-import resource
 import subprocess
 import time
 from pathlib import Path
 
 from environment import BenchmarkError, Environment
+from meter import children_cpu_seconds
 from standalone import Member
 
 
@@ -23,8 +23,7 @@ def floor_cpu_seconds(environment: Environment, files: list[Path]) -> float:
     """Decodes each file with `age` and `zstd`, or reads it if it is plain, and computes one SHA-256 of the content."""
 
     def used() -> float:
-        children = resource.getrusage(resource.RUSAGE_CHILDREN)
-        return children.ru_utime + children.ru_stime + time.thread_time()
+        return children_cpu_seconds() + time.thread_time()
 
     before, digest = used(), hashlib.sha256()
     for path in files:

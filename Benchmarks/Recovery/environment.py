@@ -24,6 +24,7 @@ from meter import Cost, measure
 CLUSTER = "bench"
 STORE_URI = f"s3://backups/default/{CLUSTER}"
 LATENCY = 0.03
+API = "/apis/quorate.dev/v1alpha1/namespaces/default"
 
 
 class BenchmarkError(Exception):
@@ -133,12 +134,16 @@ class Environment:
         self.bucket.shutdown()
         self.bucket.server_close()
 
-    def cluster(self) -> dict[str, Any]:
-        with contextlib.closing(http.client.HTTPConnection("controller")) as connection:
-            connection.sock = socket.socket(socket.AF_UNIX)
+    def get(self, path: str) -> http.client.HTTPResponse:
+        """Asks the controller's API."""
+        connection = http.client.HTTPConnection("controller")
+        with socket.socket(socket.AF_UNIX) as connection.sock:
             connection.sock.connect(f"{self.root}/api.sock")
-            connection.request("GET", f"/apis/quorate.dev/v1alpha1/namespaces/default/etcdclusters/{CLUSTER}")
-            return dict(json.load(connection.getresponse()))
+            connection.request("GET", path)
+            return connection.getresponse()
+
+    def cluster(self) -> dict[str, Any]:
+        return dict(json.load(self.get(f"{API}/etcdclusters/{CLUSTER}")))
 
     def backup_spec(self, **backup: object) -> dict[str, object]:
         # A benchmark measures only the parts that it names.
@@ -157,7 +162,8 @@ class Environment:
 
     def apply_spec(self, spec: dict[str, object]) -> None:
         manifest = {"apiVersion": "quorate.dev/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": CLUSTER}, "spec": spec}
-        self.run(self.program, "apply", "-f", "-", input=json.dumps(manifest))
+        (self.root / "spec.json").write_text(json.dumps(manifest))
+        self.run(self.program, "apply", "-f", "spec.json")
 
     def apply_managed(self, fields: dict[str, object]) -> None:
         runtime = {"process": {"dataDirectory": str(self.members)}}

@@ -1,13 +1,11 @@
 """Measures what a controller costs for each one-member cluster with TLS and a WAL archive in a bucket."""
 
 import argparse
-import contextlib
 import http.client
 import json
 import os
 import resource
 import signal
-import socket
 import ssl
 import sys
 import time
@@ -15,7 +13,7 @@ import urllib.parse
 from pathlib import Path
 from typing import Any
 
-from environment import BenchmarkError, Environment, wait_for
+from environment import API, BenchmarkError, Environment, wait_for
 from meter import Cost, heap_bytes, measure
 from tables import print_columns
 
@@ -28,11 +26,7 @@ PUT = json.dumps({"key": "bGVhc2U=", "value": "bGVh" * 150}).encode()
 
 class Fleet(Environment):
     def clusters(self) -> list[dict[str, Any]]:
-        with contextlib.closing(http.client.HTTPConnection("controller")) as connection:
-            connection.sock = socket.socket(socket.AF_UNIX)
-            connection.sock.connect(f"{self.root}/api.sock")
-            connection.request("GET", "/apis/quorate.dev/v1alpha1/namespaces/default/etcdclusters")
-            return list(json.load(connection.getresponse())["items"])
+        return list(json.load(self.get(f"{API}/etcdclusters"))["items"])
 
     def is_ready(self) -> bool:
         # Listing a large fleet is costly for the controller.

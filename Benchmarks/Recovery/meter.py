@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import os
+import resource
 import stat
 import threading
 import time
@@ -36,6 +37,12 @@ def cpu_seconds(pid: int) -> float:
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
+def children_cpu_seconds() -> float:
+    """Of the children that have been reaped."""
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
 def heap_bytes(pid: int) -> int:
     lines = Path(f"/proc/{pid}/status").read_text().splitlines()
     return next((int(line.split()[1]) << 10 for line in lines if line.startswith("RssAnon:")), 0)
@@ -55,7 +62,7 @@ def scratch_bytes(pid: int, directories: list[Path]) -> int:
 
 @contextlib.contextmanager
 def measure(title: str, pid: int, bucket: Bucket, scratch: list[Path]) -> Iterator[Cost]:
-    """Prints the cost of the block. The process must not be reaped before the block ends."""
+    """Prints the cost of the block. The process must not be reaped before the block ends. The block may add CPU time."""
     cost, done = Cost(), threading.Event()
 
     def sample() -> None:
@@ -71,6 +78,6 @@ def measure(title: str, pid: int, bucket: Bucket, scratch: list[Path]) -> Iterat
     finally:
         done.set()
     cost.seconds = time.monotonic() - began
-    cost.cpu_seconds = cpu_seconds(pid) - cpu_before
+    cost.cpu_seconds += cpu_seconds(pid) - cpu_before
     cost.traffic = bucket.traffic - traffic_before
     print(f"  {title:40}{cost}", flush=True)

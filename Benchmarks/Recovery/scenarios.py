@@ -14,6 +14,8 @@ from writer import stored_object
 # Seconds of writes for which the archiver is measured.
 LOAD_SECONDS = 30
 DAYS = 7
+# What a store has after so many days.
+SEGMENTS, SNAPSHOTS = 22_680, 720
 DELETED_KEY = "/registry/namespaces/n0"
 
 

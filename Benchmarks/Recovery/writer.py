@@ -1,5 +1,6 @@
 """Sends guarded transactions over gRPC, as kube-apiserver does."""
 
+import functools
 import itertools
 import random
 import socket
@@ -21,17 +22,19 @@ MAX_MESSAGE = 65535
 MAX_OPERATIONS = 128
 # Hexadecimal text, which compresses to half its size.
 NOISE = random.Random(1).randbytes(1 << 20).hex().encode()
-REQUEST_HEADERS = b"".join(
-    bytes([0, len(name)]) + name + bytes([len(value)]) + value
-    for name, value in [
+
+
+@functools.cache
+def request_headers(method: bytes) -> bytes:
+    fields = [
         (b":method", b"POST"),
         (b":scheme", b"http"),
-        (b":path", b"/etcdserverpb.KV/Txn"),
+        (b":path", b"/etcdserverpb." + method),
         (b":authority", b"etcd"),
         (b"content-type", b"application/grpc"),
         (b"te", b"trailers"),
     ]
-)
+    return b"".join(bytes([0, len(name)]) + name + bytes([len(value)]) + value for name, value in fields)
 
 
 def frame(kind: int, flags: int, stream: int, payload: bytes) -> bytes:
@@ -57,12 +60,12 @@ class Connection:
         preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0, b"")
         self.socket.sendall(preface + frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 30)))
 
-    def send(self, request: bytes) -> None:
+    def send(self, request: bytes, method: bytes = b"KV/Txn") -> None:
         message = struct.pack(">BI", 0, len(request)) + request
         while self.in_flight >= MAX_IN_FLIGHT:
             self.receive()
         stream = self.next_stream
-        headers = frame(HEADERS, END_HEADERS, stream, REQUEST_HEADERS)
+        headers = frame(HEADERS, END_HEADERS, stream, request_headers(method))
         for start in range(0, len(message), MAX_FRAME):
             part = message[start : start + MAX_FRAME]
             while self.window < len(part):
