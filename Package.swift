@@ -214,7 +214,10 @@ let tests: KeyValuePairs<String, [Module]> = [
 ]
 
 let cTargets: [Target] = [
-    .target(name: "CPlatform", path: "Sources/Base/CPlatform", linkerSettings: [.linkedLibrary("crypt")]),
+    // Optimised like the hot modules: every byte of a database or WAL passes through its checksum.
+    .target(
+        name: "CPlatform", path: "Sources/Base/CPlatform", cSettings: [.unsafeFlags(["-O2"], .when(configuration: .debug))],
+        linkerSettings: [.linkedLibrary("crypt")]),
     .target(
         name: "CPages", path: "Sources/Program/CPages",
         exclude: ["common.css", "common.js", "dashboard", "report.html"]),
