@@ -62,13 +62,22 @@ struct BuildOnceTests {
         return try BuiltDatabase(path: file.path, timeline: report.clusterOfBackups).keep(at: "/kept.db", disk: disk)
     }
 
-    @Test("A snapshot file is read once, and so is its copy")
+    @Test("With its history, a snapshot file is read once, and so is its copy")
     func snapshotFile() async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let (_, size) = try await Self.backups(on: disk, writes: 0)
+        let (report, cost) = try Self.run(RestoreRequest(from: [Self.snapshot], to: "/out", marksCompacted: false), on: disk)
+        #expect(report.revision == 12 && report.hashKV != nil)
+        #expect(cost.read < size * 23 / 10 && cost.written < size * 11 / 10 && cost.syncs == 1, "\(cost) for \(size) bytes")
+    }
+
+    @Test("Without it, the file is hashed, checked and read for its live rows, which are written once")
+    func denseSnapshotFile() async throws {
         let disk = SimulatedDisk(seed: 1)
         let (_, size) = try await Self.backups(on: disk, writes: 0)
         let (report, cost) = try Self.run(RestoreRequest(from: [Self.snapshot], to: "/out"), on: disk)
         #expect(report.revision == 12 && report.hashKV != nil)
-        #expect(cost.read < size * 23 / 10 && cost.written < size * 11 / 10 && cost.syncs == 1, "\(cost) for \(size) bytes")
+        #expect(cost.read < size * 33 / 10 && cost.written < size * 11 / 10 && cost.syncs == 1, "\(cost) for \(size) bytes")
     }
 
     @Test("A store's snapshot is decoded into place, and the replay does not sync", arguments: [false, true])

@@ -90,14 +90,12 @@ struct DenseRestoreTests {
     func replaced() throws {
         let (member, _) = try Self.snapshot(seed: 1)
         let other = try Self.snapshot(seed: 2).member.disk.contents(of: "/s.db")
-        let disk = ChangeObservingDisk(member.disk)
-        disk.willChange = { path in
-            guard path.hasSuffix("/db.new") else { return }
-            try? member.disk.writeAndSync(other, to: "/next.db")
-            try? member.disk.rename("/next.db", to: "/s.db")
-        }
+        let disk = member.disk
+        try disk.writeAndSync(other, to: "/next.db")
         let error = #expect(throws: RecoveryError.self) {
-            try Restore.run(RestoreRequest(from: ["/s.db"], to: "/out"), disk: disk)
+            try Restore.run(RestoreRequest(from: ["/s.db"], to: "/out"), disk: disk) { progress in
+                if progress.step == .walking { try? disk.rename("/next.db", to: "/s.db") }
+            }
         }
         #expect(error?.what.contains("changed while it was read") == true)
         #expect(try member.disk.list("/").allSatisfy { !$0.hasPrefix("out") })

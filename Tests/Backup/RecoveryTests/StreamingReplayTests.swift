@@ -93,7 +93,7 @@ struct StreamingReplayTests {
             if case .write("/db", let bytes) = $0, bytes.upperBound <= 8192 { commits.add(1, ordering: .relaxed) }
         }
         var replay = try Self.replay(of: "/b/wal", on: observed)
-        replay.batchBytes = 100_000
+        replay.batchBytes = 50_000
         #expect(try replay.run(to: .index(backups.index - 1)).revision == 102)
         commits.store(0, ordering: .relaxed)
         #expect(try replay.run(to: .latest).index == backups.index)

@@ -32,7 +32,7 @@ struct CompactionTests {
         try cluster.commit(0)
         machine.isDatabaseStalled = true
         let compaction = cluster.call(0, .compact(CompactionRequest(revision: 3001, physical: true)))
-        for _ in 0..<300 { try cluster.step() }
+        for _ in 0..<45 { try cluster.step() }
         let isWaiting = machine.core.store.isCompacting && !machine.core.hasWork
         #expect(isWaiting)
         // One batch is being synced, and one waits.

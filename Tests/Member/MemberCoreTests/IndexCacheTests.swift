@@ -1,9 +1,9 @@
-import EtcdFiles
 import EtcdWire
 import Platform
 import Store
 import Testing
 
+@testable import EtcdFiles
 @testable import MemberCore
 
 @Suite("A member starts from its saved key index")
@@ -118,6 +118,30 @@ struct IndexCacheTests {
         }
         #expect(try stamp(afterWriting: false) == cluster.machines[0].core.files.backend.indexStamp?.id)
         #expect(try stamp(afterWriting: true) == 0)
+    }
+
+    /// A member of 3231587 had a leased key, a deleted one, and one with many versions.
+    @Test("The file and the meta pages that 3231587 stored belong together")
+    func stored() throws {
+        let metaPages =
+            "AAAAAAAAAAAEAAAAAAAAAO3aDO0CAAAAABAAAAAAAAAEAAAAAAAAAAAAAAAAAAAAwyIAAAAAAABwKQAAAAAAACAAAAAAAAAABWgz"
+            + "jgovD1k4cPIbgoR6EwEAAAAAAAAABAAAAAAAAADt2gztAgAAAAAQAAAAAAAABQAAAAAAAAAAAAAAAAAAAP//////////cCkAAAAA"
+            + "AAAdAAAAAAAAADScw1t9vjXrCYQCzvUVQKE="
+        let index =
+            "cXVvcmF0ZSBrZXkgaW5kZXggMQo9GMGViKt1ShkCA2JpZxUFAAYABwAIAAkACgALAAwADQAOAA8AEAARABIAEwAUABUAFgAXABgA"
+            + "GQAFFQAEZ29uZQIDAAQBBmxlYXNlZAECAAIBg+aSl9zf6KZpJe9PWA=="
+        let (pages, bytes) = (try #require(Base64.decode(metaPages.utf8)), try #require(Base64.decode(index.utf8)))
+        let disk = SimulatedDisk(seed: 1)
+        let database = try disk.open("/db", .create)
+        try database.write(Array(pages.prefix(88)), at: 0)
+        try database.write(Array(pages.suffix(88)), at: 4096)
+        try disk.open("/key-index", .create).write(bytes, at: 0)
+        let stamp = try BoltFile.findMeta(database, size: database.size()).meta.stamp(in: database)
+        let file = StampedFile("/key-index", format: IndexImage.format, disk: disk)
+        let image = try #require(file.read(stamp: stamp) { IndexImage(decoding: $0) })
+        #expect(image.revision == 25 && image.compactRevision == 2)
+        file.write(stamp: stamp, freeBytes: { nil }, image.encode)
+        #expect(try disk.open("/key-index", .read).read(at: 0, count: 1000) == bytes)
     }
 
     @Test("It never takes the last of the disk")
