@@ -6,6 +6,7 @@ internal import Platform
 internal import Recovery
 package import Resources
 internal import Runtimes
+internal import WALArchive
 
 extension RunningCluster {
     /// Finds the missing keys under a prefix, and writes them if that is approved. The work ends with the stream.
@@ -69,10 +70,7 @@ private struct PrefixRestore: Sendable {
                 $0.compactMap { preview.values[$0.key] }
             }
         }
-        let candidates = try await self.find(members, scratch)
-        let checks = try await blocking {
-            try PrefixRestoreChecks(candidates, checks: ObjectChecks(skipping: self.order.skippedChecks))
-        }
+        let (candidates, checks) = try await self.find(members, scratch)
         let (found, objects) = try await self.check(candidates, checks, members)
         self.report(found, warnings: objects.warnings)
         guard !found.missing.isEmpty else { return }
@@ -106,7 +104,10 @@ private struct PrefixRestore: Sendable {
 
     // MARK: Finding the keys
 
-    private func find(_ members: HistorySources.Members, _ scratch: UndeleteScratch) async throws -> Undeletion {
+    /// The missing keys, and the checks of the Kubernetes objects among them.
+    private typealias Candidates = (keys: Undeletion, checks: PrefixRestoreChecks)
+
+    private func find(_ members: HistorySources.Members, _ scratch: UndeleteScratch) async throws -> Candidates {
         let snapshot = try await self.sources.snapshot(members, in: scratch)
         var question = Undeletion.Question(
             KeyRange(prefix: KeyText.bytes(self.order.prefix)), at: self.order.target)
@@ -115,22 +116,34 @@ private struct PrefixRestore: Sendable {
         question.source = self.order.from ?? ""
         if self.order.from == nil { question.replicaDirectory = self.sources.replicaDirectory }
         let (asked, disk, progress) = (question, self.sources.backupDisk, self.sources.makeProgressReport())
-        func fromHistory() async throws -> Undeletion? {
-            try await blocking { try Undeletion.fromHistory(asked, of: snapshot, disk: disk, progress: progress) }
+        let objectChecks = ObjectChecks(skipping: self.order.skippedChecks)
+        func fromHistory() async throws -> Candidates? {
+            try await blocking {
+                var checks = PrefixRestoreChecks()
+                let found = try Undeletion.fromHistory(asked, of: snapshot, disk: disk, progress: progress) {
+                    found, earlier throws(RecoveryError) in try checks.add(found, earlier: earlier, checks: objectChecks)
+                }
+                return found.map { ($0, checks) }
+            }
         }
-        func fromBackups() async throws -> Undeletion {
+        func fromBackups(recentKeyLists: [KeyList] = []) async throws -> Candidates {
             let (sources, backups) = try await self.backups(members)
             return try await blocking {
-                try Undeletion.fromBackups(
-                    asked, of: snapshot, sources: sources, backups: backups, scratch: "\(scratch.path)/then", disk: disk,
-                    progress: progress)
+                var (question, checks) = (asked, PrefixRestoreChecks())
+                question.recentKeyLists = recentKeyLists
+                let found = try Undeletion.fromBackups(
+                    question, of: snapshot, sources: sources, backups: backups, scratch: "\(scratch.path)/then", disk: disk,
+                    progress: progress
+                ) { found, earlier throws(RecoveryError) in try checks.add(found, earlier: earlier, checks: objectChecks) }
+                return (found, checks)
             }
         }
         guard self.order.from == nil else { return try await fromBackups() }
         if !self.needsArchivedTimes, let found = try await fromHistory() { return found }
         do {
-            if self.order.target != .latest { try await self.sources.awaitArchive(members) }
-            return try await fromBackups()
+            let isArchived = self.order.target == .latest ? false : try await self.sources.awaitArchive(members)
+            guard isArchived, case .beforeDelete = self.order.target else { return try await fromBackups() }
+            return try await fromBackups(recentKeyLists: await self.sources.recentKeyLists(members))
         } catch var error as RecoveryError where error.isOfUnreadableBackups {
             try Task.checkCancellation()
             guard self.needsArchivedTimes, let found = try await fromHistory() else {

@@ -16,7 +16,7 @@ struct PrefixRestoreChecks: Sendable {
     private(set) var warnings: [String] = []
 
     /// Reads the missing objects and their parents from the earlier state. Blocks.
-    init(_ found: Undeletion, checks: ObjectChecks) throws(RecoveryError) {
+    mutating func add(_ found: Undeletion, earlier: Undeletion.EarlierState, checks: ObjectChecks) throws(RecoveryError) {
         var missing: [KeyLayout: [ObjectSummary]] = [:]
         var servers: Set<KeyLayout>?
         for start in stride(from: 0, to: found.missing.count, by: Self.pageSize) {
@@ -24,7 +24,7 @@ struct PrefixRestoreChecks: Sendable {
             for (key, value) in zip(page, try found.values(of: page)) where key.key.first == UInt8(ascii: "/") {
                 // A value that says nothing about itself is an object if an API server stores its objects under that prefix.
                 let isOpaque = StoredFormat.all(of: value, in: .namespaces) == [.unrecognized]
-                if isOpaque, servers == nil { servers = try Self.apiServers(in: found.earlierState) }
+                if isOpaque, servers == nil { servers = try Self.apiServers(in: earlier) }
                 let server = isOpaque ? servers?.filter { $0.parse(key.key) != nil }.max { $0.root < $1.root } : nil
                 guard let layout = server ?? KeyLayout(inferredFrom: key.key, value: value), let parsed = layout.parse(key.key)
                 else { continue }
@@ -40,18 +40,19 @@ struct PrefixRestoreChecks: Sendable {
         }
         for (layout, objects) in missing {
             let (own, isParent) = (Set(objects.map(\.key)), UndeletePlanner.isParent(ofAny: objects))
-            let rows = try found.earlierState.rows { key in layout.parse(key).map { isParent($0) && !own.contains($0) } == true
-            }
+            let isWanted = { (key: [UInt8]) in layout.parse(key).map { isParent($0) && !own.contains($0) } == true }
+            let state = try earlier(.matching(isWanted))
             var parents: [ObjectSummary] = []
-            try found.earlierState.read(Array(rows.values)) { stored in
+            try state.read(Array(try state.rows(where: isWanted).values)) { stored in
                 if let parent = ObjectSummary(stored, layout) { parents.append(parent) }
             }
             self.planners[layout] = UndeletePlanner(restoring: objects, parents: parents, checks: checks)
         }
     }
 
-    private static func apiServers(in state: PastState) throws(RecoveryError) -> Set<KeyLayout> {
-        Set(try state.rows { KeyLayout(systemNamespace: $0) != nil }.keys.compactMap { KeyLayout(systemNamespace: $0) })
+    private static func apiServers(in earlier: Undeletion.EarlierState) throws(RecoveryError) -> Set<KeyLayout> {
+        let isWanted = { (key: [UInt8]) in KeyLayout(systemNamespace: key) != nil }
+        return Set(try earlier(.matching(isWanted)).rows(where: isWanted).keys.compactMap { KeyLayout(systemNamespace: $0) })
     }
 
     /// Reads the running cluster, and sets ``conflicts`` and ``warnings``.

@@ -103,8 +103,12 @@ final class ObjectCluster {
         func path(_ key: [UInt8]) -> String { String(decoding: key.dropFirst(10), as: UTF8.self) }
         let now = try Restore.materialize(RestoreRequest(from: [Self.source], to: "/now"), disk: self.disk)
         let question = Undeletion.Question(KeyRange(prefix: []), at: .revision(revision))
-        var found = try #require(try Undeletion.fromHistory(question, of: now.file.path, disk: self.disk))
-        var checks = try PrefixRestoreChecks(found, checks: ObjectChecks(skipping: skipped))
+        var checks = PrefixRestoreChecks()
+        let candidates = try Undeletion.fromHistory(question, of: now.file.path, disk: self.disk, progress: nil) {
+            found, earlier throws(RecoveryError) in
+            try checks.add(found, earlier: earlier, checks: ObjectChecks(skipping: skipped))
+        }
+        var found = try #require(candidates)
         try await checks.check(against: self.store)
         let unchecked = found
         found.holdBack(checks.conflicts)

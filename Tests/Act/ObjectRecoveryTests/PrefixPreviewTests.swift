@@ -22,9 +22,12 @@ struct PrefixPreviewTests {
             try await cluster.delete("a/1")
             let now = try Restore.materialize(RestoreRequest(from: [ObjectCluster.source], to: "/now"), disk: cluster.disk)
             let question = Undeletion.Question(KeyRange(prefix: ObjectCluster.key("a/")), at: request.target)
-            let found = try #require(try Undeletion.fromHistory(question, of: now.file.path, disk: cluster.disk))
+            var checks = PrefixRestoreChecks()
+            let candidates = try Undeletion.fromHistory(question, of: now.file.path, disk: cluster.disk, progress: nil) {
+                found, earlier throws(RecoveryError) in try checks.add(found, earlier: earlier, checks: ObjectChecks())
+            }
+            let found = try #require(candidates)
             let clusterID = try await cluster.store.range(RangeRequest(key: [0])).header.clusterID
-            let checks = try PrefixRestoreChecks(found, checks: ObjectChecks(skipping: []))
             let preview = try #require(
                 try PrefixPreview(request, clusterID: clusterID, candidates: found, checks: checks, found: found))
             #expect(preview.values == [ObjectCluster.key("a/1"): [1]])

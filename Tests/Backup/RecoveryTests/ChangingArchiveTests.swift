@@ -126,7 +126,7 @@ struct ChangingArchiveTests {
         var input = HistoryInput([backups.path])
         input.ignoresKeyLists = true
         let history = try HistoryReader(input, scratch: "/out", disk: observed)
-        let found = try history.explainedState(at: .beforeDelete("k"))
+        let found = try history.explainedState(at: .beforeDelete("k"), of: .matching { _ in true })
         #expect(found.state.revision == 11)
         let counts = try backups.segments().map { segment in opened.withLock { $0.count { $0 == segment } } }
         #expect(counts[1...2] == [1, 1])

@@ -134,12 +134,17 @@ struct StreamingReplayTests {
         return bucket
     }
 
-    @Test("Downloads are discarded, and a restore downloads a long WAL once", arguments: [false, true])
-    func longArchive(verifies: Bool) async throws {
+    enum Reader: CaseIterable { case restore, beforeDelete, verification, scheduledVerification }
+
+    @Test("Downloads are discarded, and a long WAL is downloaded once", arguments: Reader.allCases)
+    func longArchive(reader: Reader) async throws {
         let (directory, memory) = (try TemporaryDirectory(), SimulatedDisk(seed: 1))
         let backups = try await ScriptedBackups(in: "/b", disk: memory, segmentBytes: 5000)
         // Each segment takes a block of the scratch file.
-        for _ in 0..<200 { try backups.put("k", bytes: 5000) }
+        for number in 0..<200 {
+            if number == 190 { try backups.commit(.deleteRange(DeleteRangeRequest(key: Array("first".utf8)))) }
+            try backups.put("k", bytes: 5000)
+        }
         let bucket = try Self.bucket(of: backups, on: memory)
         let downloads = Mutex<[String: Int]>([:])
         let extent = Atomic<Int64>(0)
@@ -156,16 +161,25 @@ struct StreamingReplayTests {
             extent.max(bytes.upperBound, ordering: .relaxed)
         }
         let disk = BackupDisk(local, stores: OnlyStore(only: bucket), scratch: directory.path, keeps: nil)
-        if verifies {
+        let scratch = "\(directory.path)/out"
+        switch reader {
+        case .restore, .beforeDelete:
+            let target: RestoreTarget = reader == .restore ? .latest : .beforeDelete("first")
+            let request = RestoreRequest(from: ["s3://bucket"], to: scratch, target: target)
+            #expect(try Restore.resolve(request, disk: disk).revision == (reader == .restore ? 203 : 192))
+        case .verification:
             let source = try #require(try BackupSource(store: "s3://bucket", disk: disk))
-            let result = try StoreVerification(source, scratch: "\(directory.path)/out", disk: disk)
-            #expect(result.problems == [] && result.ends["abc"]?.revision == 202)
-        } else {
-            let request = RestoreRequest(from: ["s3://bucket"], to: "\(directory.path)/out")
-            #expect(try Restore.resolve(request, disk: disk).revision == 202)
-            // Only the first and the last one are read before the replay.
-            #expect(downloads.withLock { $0.values.count { $0 > 1 } } <= 2)
+            let result = try StoreVerification(source, scratch: scratch, disk: disk)
+            #expect(result.problems == [] && result.ends["abc"]?.revision == 203)
+            #expect(result.catalog["abc"]?.segments.allSatisfy(\.isVerified) == true)
+        case .scheduledVerification:
+            let source = try #require(try BackupSource(store: "s3://bucket", disk: disk))
+            let result = try StoreVerification.checkArchive(
+                after: source.snapshots[0], in: source, scratch: scratch, disk: disk)
+            #expect(result.damaged == [] && result.replay?.revision == 203)
         }
+        // The first segment is read before the replay, which follows the time marks of all others.
+        #expect(downloads.withLock { $0.filter { $0.value > 1 } }.count <= 1)
         // Closed segments are opened as they were listed.
         let lookupCount = lookups.load(ordering: .relaxed)
         #expect(lookupCount < 30)

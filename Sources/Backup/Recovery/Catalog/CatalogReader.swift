@@ -20,6 +20,8 @@ package struct CatalogReader {
     private let progress: ProgressReport?
     /// URIs of the snapshots that were hashed. No path is offered from one whose hash is wrong.
     private(set) var hashed: Set<String> = []
+    /// URIs of the snapshots whose pages and rows were read.
+    private var checked: Set<String> = []
     /// Paths of the segments whose time marks were read to date a snapshot.
     private var dated: Set<String> = []
 
@@ -81,16 +83,18 @@ package struct CatalogReader {
 
     /// Replays a path whose gap, if any, is known to the caller. The database exists while `body` runs.
     /// - Parameter scratch: A path that does not exist. Nothing is left there.
-    func withState<Value>(
-        at target: RestoreTarget, along path: RecoveryPath, scratch: String, _ body: (BuiltState) throws(RecoveryError) -> Value
+    func withLatestState<Value>(
+        along path: RecoveryPath, observer: ReplayObserver, scratch: String, _ body: (BuiltState) throws(RecoveryError) -> Value
     ) throws(RecoveryError) -> Value {
         defer { if path.rebuiltBase != nil { RebuiltDatabase.remove(beside: scratch, disk: self.inventory.disk) } }
-        let part = try HistoryPart(
-            HistoryInput(), backups: ChosenBackups(path: path), scratch: scratch, disk: self.inventory.disk,
-            progress: self.progress)
+        var backups = ChosenBackups(path: path)
+        if let uri = path.snapshot?.uri, self.hashed.contains(uri) { backups.snapshotState = .hashed }
+        var part = try HistoryPart(
+            HistoryInput(), backups: backups, scratch: scratch, disk: self.inventory.disk, progress: self.progress)
+        part.observer = observer
         try part.evidence.checkCluster(part.input, hasCatalogedSnapshot: path.hasDatabase)
         defer { try? part.writer.abandon() }
-        return try body(try StateBuilder.build(target, from: part))
+        return try body(try StateBuilder.build(.latest, from: part))
     }
 
     /// Looks up when the archive saw the last entries of a path's snapshot and of the next one. A listing dates most snapshots
@@ -174,6 +178,28 @@ package struct CatalogReader {
         self.hashed.insert(snapshot.uri)
         placement?.uri = snapshot.uri
         return true
+    }
+
+    /// Checks the hash, the pages and the rows of a snapshot, unless that was done.
+    /// - Returns: Whether it was read. The catalog may then offer another path.
+    @discardableResult
+    mutating func check(_ snapshot: SnapshotManifest) throws(RecoveryError) -> Bool {
+        guard self.checked.insert(snapshot.uri).inserted else { return false }
+        do throws(RecoveryError) {
+            try SnapshotTrial.check(snapshot, at: try snapshot.path, disk: self.inventory.disk, progress: self.progress)
+            if snapshot.hasManifest { self.hashed.insert(snapshot.uri) }
+        } catch {
+            guard error.code != .disk else { throw error }
+            try self.reject(snapshot, error)
+        }
+        return true
+    }
+
+    /// Takes over segments that the ``inventory`` has verified.
+    mutating func accept(_ verified: [SegmentSummary]) {
+        let byPath = Dictionary(verified.map { ($0.path, $0) }) { first, _ in first }
+        self.contents.segments = self.contents.segments.map { byPath[$0.path] ?? $0 }
+        if !verified.isEmpty { self.catalog = BackupCatalog(self.contents, self.results) }
     }
 
     /// Reads every record of the segments that were not verified yet.

@@ -468,6 +468,13 @@ struct ChosenBackups {
     var base = RestoreBase.snapshot
     /// The entry that the latest point ends with, if the path's segments go on after it.
     var endEntry: UInt64?
+
+    /// Whether a restore from these has the same data and the same report as one from the others.
+    func restoresSame(as other: ChosenBackups) -> Bool {
+        self.path == other.path && self.notes == other.notes && self.losses == other.losses && self.files == other.files
+            && (self.lastKnownEntry, self.highestRevision) == (other.lastKnownEntry, other.highestRevision)
+            && self.endEntry == other.endEntry && self.missingIdentity == nil && other.missingIdentity == nil
+    }
 }
 
 extension RecoveryError {

@@ -2,6 +2,7 @@ package import Backups
 internal import Codecs
 internal import KubernetesStorage
 package import Platform
+package import WALArchive
 
 /// The keys of a running cluster that were there at a moment and are missing now. They come back as they were; nothing that is
 /// there is touched.
@@ -21,12 +22,19 @@ package struct Undeletion: Sendable {
         package var source = ""
         /// See ``ReadContext/replicaDirectory``.
         package var replicaDirectory: String?
+        /// See ``HistoryInput/recentKeyLists``.
+        package var recentKeyLists: [KeyList] = []
 
         package init(_ keys: KeyRange, at target: RestoreTarget) {
             self.keys = keys
             self.target = target
         }
     }
+
+    /// Returns the state at the point in time with at least the selected keys, which may be outside the range.
+    package typealias EarlierState = (KeySelection) throws(RecoveryError) -> PastState
+    /// Looks at a result while its sources can still be read.
+    package typealias Examination = (Undeletion, EarlierState) throws(RecoveryError) -> Void
 
     /// A key that was there at the moment.
     package struct Key: Sendable, Hashable {
@@ -65,8 +73,6 @@ package struct Undeletion: Sendable {
     package let reasons: [String]
     /// The revision at which the cluster was looked at.
     package let seenRevision: Int64
-    /// All keys at the point in time, also those outside the range.
-    package let earlierState: PastState
     private let question: Question
     /// The cluster knows no deletions up to here.
     private let compactRevision: Int64
@@ -79,7 +85,8 @@ package struct Undeletion: Sendable {
     /// - Parameter snapshot: The cluster as it is now.
     /// - Returns: Nil where its history does not go back so far, or does not know the moment.
     package static func fromHistory(
-        _ question: Question, of snapshot: String, disk: any Disk, progress: ProgressReport? = nil
+        _ question: Question, of snapshot: String, disk: any Disk, progress: ProgressReport? = nil,
+        examine: Examination = { _, _ in }
     ) throws(RecoveryError) -> Undeletion? {
         let history = try HistoryReader(HistoryInput(), liveSnapshot: snapshot, scratch: "", disk: disk)
         let now = try history.state(at: .latest)
@@ -106,7 +113,9 @@ package struct Undeletion: Sendable {
             reasons = [deletion.explanation]
         }
         guard let old = now.at(revision) else { return nil }
-        return try Undeletion(question, from: old, to: now, reasons, progress: progress)
+        let found = try Undeletion(question, from: old, to: now, reasons, progress: progress)
+        try examine(found) { _ in old }
+        return found
     }
 
     /// Restores the moment in a directory from backups and logs, and compares the cluster with it.
@@ -116,20 +125,27 @@ package struct Undeletion: Sendable {
     ///   - scratch: Made, and the caller's to remove once nothing is brought back any more.
     package static func fromBackups(
         _ question: Question, of snapshot: String, sources: [String], backups: BackupSource? = nil, scratch: String,
-        disk: any Disk, progress: ProgressReport? = nil
+        disk: any Disk, progress: ProgressReport? = nil, examine: Examination = { _, _ in }
     ) throws(RecoveryError) -> Undeletion {
         let now = PastState(try .open(snapshot, disk: disk), disk: disk)
         var input = HistoryInput(sources, backups: backups)
         input.toleratesHiddenDeletions = true
+        input.recentKeyLists = question.recentKeyLists
         let context = ReadContext(replicaDirectory: question.replicaDirectory)
         let history = try HistoryReader(input, context: context, scratch: scratch, disk: disk, progress: progress)
+        func state(at revision: Int64, of keys: KeySelection) throws(RecoveryError) -> PastState {
+            try history.withReplayFallback { () throws(RecoveryError) in try history.state(at: .revision(revision), of: keys) }
+        }
+        let range = KeySelection.matching { question.keys.contains($0) }
         // A key that existed at the limit and is missing now was deleted later, also if its tombstone is compacted.
         var survivors: Set<[UInt8]> = []
         if let until = question.deletedUntil, until < now.compactRevision {
-            survivors = Set(try history.state(at: .revision(until)).rows { question.keys.contains($0) }.keys)
+            survivors = Set(try state(at: until, of: range).rows(where: range.contains).keys)
         }
-        let (old, reasons) = try history.explainedState(at: question.target)
-        return try Undeletion(question, from: old, to: now, reasons, survivors: survivors, progress: progress)
+        let (old, reasons) = try history.explainedState(at: question.target, of: range)
+        let found = try Undeletion(question, from: old, to: now, reasons, survivors: survivors, progress: progress)
+        try examine(found) { keys throws(RecoveryError) in old.isPartial ? try state(at: old.revision, of: keys) : old }
+        return found
     }
 
     /// - Parameter survivors: Keys that are known to have existed at ``Question/deletedUntil``.
@@ -137,7 +153,6 @@ package struct Undeletion: Sendable {
         _ question: Question, from old: PastState, to now: PastState, _ reasons: [String], survivors: Set<[UInt8]> = [],
         progress: ProgressReport?
     ) throws(RecoveryError) {
-        self.earlierState = old
         self.question = question
         self.compactRevision = now.compactRevision
         let diff = try Diff(from: old, to: now, keys: question.keys, progress: progress)

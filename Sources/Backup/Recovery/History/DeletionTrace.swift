@@ -9,6 +9,8 @@ package struct Deletion {
     package var revision: Int64
     /// The database in which it was found. It has the state before the deletion, unless that is compacted.
     var database: PastState?
+    /// The same database as the result of a restore from these backups, if it ends just before the deletion.
+    var built: (state: BuiltState, backups: ChosenBackups)?
     /// When the WAL archive saw it.
     var time: Timestamp?
     /// The timeline of the backups in which it was found. Another may have a different revision of the same number.
@@ -46,10 +48,9 @@ struct DeletionTrace {
     mutating func addStored(_ change: HistoryReader.Change) {
         self.add(change, followsGap: self.trackers[change.key] == nil)
         if change.kind == .terminating { self.earliestDeletion = max(self.earliestDeletion, change.event.kv.createRevision) }
-        if change.event.kv.lease == 0 { self.leased.remove(change.key) } else { self.leased.insert(change.key) }
     }
 
-    /// Whether the last version of any key has a lease.
+    /// Whether the last version of any key has a lease. Changes from key lists have none.
     var isLeased: Bool { !self.leased.isEmpty }
 
     /// A key whose last version is an object that is being deleted.
@@ -60,6 +61,7 @@ struct DeletionTrace {
         var tracker = self.trackers[change.key] ?? DeletionTracker(key: change.key)
         tracker.add(change.kind, at: change.revision, followsGap: followsGap)
         self.trackers[change.key] = tracker
+        if change.event.kv.lease == 0 { self.leased.remove(change.key) } else { self.leased.insert(change.key) }
         guard tracker.revision == change.revision, change.revision > self.last?.revision ?? 0 else { return }
         self.last = Deletion(key: change.key, revision: change.revision, time: change.time)
     }

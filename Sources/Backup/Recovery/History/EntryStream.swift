@@ -11,6 +11,10 @@ struct EntryStream {
     private let disk: any Disk
     /// Whether to download segments ahead from the start. Otherwise that begins with the second one.
     var prefetches = false
+    /// No segment after the one with this entry is downloaded ahead.
+    var lastNeeded = UInt64.max
+    /// See ``ReplayObserver/onSegment``.
+    var onSegment: (String) -> Void = { _ in }
     /// The open part: its cursor, its segments, and which of them the cursor is in.
     private var cursor: LogCursor?
     private var prefetcher: SegmentPrefetcher?
@@ -42,17 +46,20 @@ struct EntryStream {
             self.cursor = nil
         }
         guard let log = self.parts.first.map({ self.logs[$0.log] }) else { return nil }
+        var isNewSegment = self.cursor == nil
         if self.cursor == nil { self.open(log) }
         do throws(WALError) {
             while let item = try self.cursor?.next() {
                 while self.segments[self.position].name != item.segment {
                     self.position += 1
                     self.prefetcher?.advance(to: self.position)
+                    isNewSegment = true
                 }
                 guard case .entry(let entry) = item.kind, entry.index == self.next,
                     entry.term == log.stretch.term(at: self.next)
                 else { continue }
                 self.next += 1
+                if isNewSegment { self.onSegment(self.file) }
                 return entry
             }
         } catch {
@@ -71,7 +78,8 @@ struct EntryStream {
         self.segments = Array(segments[(segments.lastIndex { $0.name.index <= self.next } ?? segments.startIndex)...])
         self.position = 0
         self.cursor = LogReader.cursor(log.facts.directory, segments: self.segments.map(\.name), disk: self.disk)
-        self.prefetcher = SegmentPrefetcher(self.segments.map(\.path), disk: self.disk)
+        let needed = self.segments.prefix { $0.name.index <= self.lastNeeded }
+        self.prefetcher = SegmentPrefetcher(needed.map(\.path), disk: self.disk)
         if self.prefetches { self.prefetcher?.advance(to: 0) }
     }
 }

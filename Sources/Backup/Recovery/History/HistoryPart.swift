@@ -17,6 +17,10 @@ struct HistoryPart {
     var writer: DataDirectoryWriter
     let disk: any Disk
     let progress: ProgressReport?
+    /// Follows each replay of the part.
+    var observer = ReplayObserver()
+    /// The path's last segment, which was read to find its end.
+    private let held: HeldSegments
 
     init(
         _ input: HistoryInput, context: ReadContext = ReadContext(), backups: ChosenBackups?, scratch: String, disk: any Disk,
@@ -30,6 +34,8 @@ struct HistoryPart {
         let evidence = try RestoreEvidence(
             backups?.files ?? input.paths, backups: backups?.path, summary: summary, from: backups?.base.firstNeededEntry ?? 0,
             acceptsTruncated: input.allowsDamagedDatabase, disk: disk, progress: progress)
+        let last = backups?.base.isWarm == false ? backups?.path.segments.dropFirst().last : nil
+        self.held = HeldSegments(last.map { [$0.path] } ?? [], disk: disk)
         self.writer = writer
         self.context = context
         (self.input, self.backups, self.evidence, self.disk, self.progress) = (input, backups, evidence, disk, progress)

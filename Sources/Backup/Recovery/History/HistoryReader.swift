@@ -221,7 +221,7 @@ package final class HistoryReader {
         }
         guard case .beforeDelete(let text) = target else { return try self.build(target, before: nil) }
         let (key, earlierNotes) = (KeyText.bytes(text), self.notes.count)
-        let deletion = try self.requireDeletion(of: key, for: target)
+        let deletion = try self.requireDeletion(of: key, for: target, builds: true)
         var built = try self.build(target, before: deletion)
         built.report.target = .beforeDelete(KeyText.printable(key))
         built.report.explain(deletion.explanation)
@@ -231,24 +231,31 @@ package final class HistoryReader {
 
     /// The state at a target, with sentences that say how it was found. If the search for a deletion has replayed a store's
     /// WAL, its database is used.
-    func explainedState(at target: RestoreTarget) throws(RecoveryError) -> (state: PastState, reasons: [String]) {
-        func sources(_ report: RestoreReport) -> [String] { report.parts.map { "\($0.file): \($0.what)" } + report.omitted }
+    /// - Parameter keys: The state before a deletion may lack all others; see ``PastState/isPartial``.
+    func explainedState(
+        at target: RestoreTarget, of keys: KeySelection
+    ) throws(RecoveryError) -> (state: PastState, reasons: [String]) {
         // Only a catalog's snapshots are verified when they are opened.
         guard case .beforeDelete(let text) = target, self.catalog?.files.isEmpty == true else {
             let built = try self.build(target)
             let report = built.report
-            return (built.state, [report.meaning].compactMap(\.self) + (report.time?.sentences ?? []) + sources(report))
+            let sources = report.parts.map { "\($0.file): \($0.what)" } + report.omitted
+            return (built.state, [report.meaning].compactMap(\.self) + (report.time?.sentences ?? []) + sources)
         }
         let earlierNotes = self.notes.count
-        let deletion = try self.requireDeletion(of: KeyText.bytes(text), for: target)
-        let reasons = [deletion.explanation] + self.notes[earlierNotes...]
-        if let state = deletion.database?.at(deletion.revision - 1) { return (state, reasons) }
-        let built = try self.build(target, before: deletion)
-        return (built.state, reasons + sources(built.report).filter { !reasons.contains($0) })
+        let deletion = try self.requireDeletion(of: KeyText.bytes(text), for: target, builds: false)
+        let state = try self.withReplayFallback { () throws(RecoveryError) in
+            try self.state(beforeEarliestOf: [deletion], of: keys)
+        }
+        var reasons = [deletion.explanation]
+        for note in self.notes[earlierNotes...] where !reasons.contains(note) { reasons.append(note) }
+        return (state, reasons)
     }
 
-    private func requireDeletion(of key: [UInt8], for target: RestoreTarget) throws(RecoveryError) -> Deletion {
-        let found = try self.withReplayFallback { () throws(RecoveryError) in try self.lastDeletion(ofKeyOrPrefix: key) }
+    private func requireDeletion(of key: [UInt8], for target: RestoreTarget, builds: Bool) throws(RecoveryError) -> Deletion {
+        let found = try self.withReplayFallback { () throws(RecoveryError) in
+            try self.lastDeletion(ofKeyOrPrefix: key, builds: builds)
+        }
         guard let deletion = found else {
             let what =
                 "the backups have no deletion of \(KeyText.printable(key)); a very recent one may not be archived yet"
@@ -263,12 +270,19 @@ package final class HistoryReader {
         guard let catalog else { return try StateBuilder.build(point, from: try self.open(nil)) }
         // A surviving member's database is usually newer than the snapshot, which then need not be copied.
         let writer = catalog.files.isEmpty ? try DataDirectoryWriter(self.scratch, disk: catalog.disk) : nil
+        // What the search has built is the result, unless the plan for its revision differs.
+        var searched = deletion?.built
+        let placement = searched == nil ? writer.map(SnapshotPlacement.init) : nil
         do throws(RecoveryError) {
             return try catalog.read(
-                to: point, askedFor: target, preferring: deletion?.timeline, bases: self.warmBases,
-                snapshots: writer.map { .place(SnapshotPlacement($0)) } ?? .hash
+                to: point, askedFor: target, preferring: deletion?.timeline,
+                bases: searched == nil ? self.warmBases : WarmBases(), snapshots: placement.map { .place($0) } ?? .hash
             ) { backups, point throws(RecoveryError) -> BuiltState? in
-                try self.build(point, from: backups)
+                guard let (built, used) = searched.take(), backups.restoresSame(as: used) else {
+                    return try self.build(point, from: backups)
+                }
+                if backups.path.rebuiltBase != nil { RebuiltDatabase.remove(beside: self.scratch, disk: self.disk) }
+                return built
             }
         } catch {
             try? writer?.abandon()
@@ -336,14 +350,15 @@ package final class HistoryReader {
 
     /// Searches all that a restore can reach. If a key that ends with a slash was never deleted, it is taken for a prefix, and
     /// the result is the first deletion of the last burst under it.
-    /// - Parameter check: Sees what the live snapshot has of the keys.
+    /// - Parameters:
+    ///   - builds: See ``DeletionSearch/builds``.
+    ///   - check: Sees what the live snapshot has of the keys.
     func lastDeletion(
-        ofKeyOrPrefix key: [UInt8], check: (DeletionTrace) throws(RecoveryError) -> Void = { _ in }
+        ofKeyOrPrefix key: [UInt8], builds: Bool = false, check: (DeletionTrace) throws(RecoveryError) -> Void = { _ in }
     ) throws(RecoveryError) -> Deletion? {
         // A restore replaces everything, so it does not rely on Kubernetes' use of leases.
-        if let found = try self.run(DeletionSearch(keys: KeyRange(key: key), isNeverLeased: false), in: nil, check) {
-            return found
-        }
+        let search = DeletionSearch(keys: KeyRange(key: key), isNeverLeased: false, builds: builds)
+        if let found = try self.run(search, in: nil, check) { return found }
         guard key.last == UInt8(ascii: "/"),
             let last = try self.run(DeletionSearch(keys: KeyRange(prefix: key), isNeverLeased: false), in: nil, check)
         else { return nil }

@@ -20,6 +20,8 @@ package struct PastState: Sendable {
     package var deletionTime: Timestamp?
     /// Applies to ``read(_:_:)`` and ``forEachChangeSinceCompaction(_:)``.
     var decryption: ValueDecryption?
+    /// Whether it has only the keys that were asked for, because key lists stood in for a replay.
+    var isPartial = false
 
     /// The last state of a database.
     init(_ database: DatabaseSummary, disk: any Disk) {

@@ -23,7 +23,9 @@ extension KeyListReader {
             let rows = try snapshot.rows { newest[$0] == nil && keys.contains($0) }
             try snapshot.read(rows.values.sorted { $0.id.lexicographicallyPrecedes($1.id) }, writer.add)
         }
-        return try writer.finish(at: revision)
+        var state = try writer.finish(at: revision)
+        state.isPartial = true
+        return state
     }
 }
 

@@ -8,6 +8,8 @@ internal import WALArchive
 struct ListedPath {
     let path: RecoveryPath
     private(set) var lastRevision: Int64
+    /// No entry up to this one made a later revision.
+    private(set) var lastEntry: UInt64 = 0
     /// Whether they reach the end of the path.
     private(set) var isComplete = false
     let times: EntryTimes
@@ -21,6 +23,7 @@ struct ListedPath {
             guard !self.isComplete, list.afterRevision <= self.lastRevision else { break }
             self.lists.append(list)
             self.lastRevision = max(self.lastRevision, list.lastRevision)
+            self.lastEntry = max(self.lastEntry, list.lastEntry)
             self.isComplete = list.lastEntry >= path.lastEntry
         }
         self.times = EntryTimes(self.lists.flatMap(\.marks).filter { mark in !path.backdated.contains { $0.contains(mark) } })

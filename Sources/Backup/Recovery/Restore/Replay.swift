@@ -49,12 +49,15 @@ struct Replay {
     /// Whether the entries are applied only in the memory of that replica, and discarded.
     var isDryRun = false
 
+    /// The part's ``ReplayObserver`` follows the run, and may end it before the goal.
     /// - Parameters:
-    ///   - keys: The keys whose changes are reported; nil for none.
+    ///   - keys: The keys whose changes are reported; nil for those of the observer.
     ///   - onChange: Receives each change up to the goal, in order, including those that a later compaction removes.
     func run(
-        to goal: Goal, watching keys: KeyRange? = nil, onChange: (Change) -> Void = { _ in }
+        to target: Goal, watching keys: KeyRange? = nil, onChange: (Change) -> Void = { _ in }
     ) throws(RecoveryError) -> Outcome {
+        let observer = self.part.observer
+        let goal = observer.lastEntry.map(Goal.index) ?? target
         let (staleRevokes, disputed) = (StaleRevokes(self.part), DisputedTransactions(self.part))
         let store =
             if let replica {
@@ -67,9 +70,13 @@ struct Replay {
         var isClosed = false
         defer { if !isClosed, (try? store.close()) == nil { self.replica?.close() } }
         store.takesRevisionRecords = self.part.evidence.hasRevisionRecords
-        if let keys { store.watch(keys) }
+        if let keys = keys ?? observer.keys { store.watch(keys) }
         var stream = EntryStream(self.part, after: store.appliedIndex)
         stream.prefetches = true
+        if case .index(let index) = goal { stream.lastNeeded = index }
+        stream.onSegment = observer.onSegment
+        // Whether the observer has ended the run, at an entry that is applied already.
+        var isPastEnd = false
         var outcome = Outcome(revision: store.revision, first: stream.next)
         let start = (index: store.appliedIndex, revision: store.revision)
         var interval = ProgressInterval()
@@ -83,22 +90,30 @@ struct Replay {
             var content = store.takesRevisionRecords ? nil : try? EntryContent(entry)
             // Verification has an empty input. It is spared, because it would report the difference.
             if planted(.replayDropsDeletions), self.part.input != HistoryInput() { content?.dropDeletions() }
+            let pauses = observer.pauses.contains(entry.index)
+            if pauses { try store.commit() }
             guard try self.apply(entry, content, to: store, upTo: goal) else { break }
+            let events = try store.takeEvents()
+            if !events.isEmpty {
+                let change = Change(revision: store.revision, index: entry.index, events: events)
+                if keys == nil { observer.onChange(change) } else { onChange(change) }
+            }
+            if pauses { isPastEnd = try !observer.shouldContinue(entry.index, self.database) }
+            if isPastEnd { break }
             outcome.index = entry.index
             outcome.term = entry.term
             if store.revision > outcome.revision { outcome.lastWrite = entry.index }
             outcome.revision = store.revision
             if let id = content?.requestID, id != 0 { outcome.requestID = id }
-            let events = try store.takeEvents()
-            if !events.isEmpty { onChange(Change(revision: store.revision, index: entry.index, events: events)) }
             if store.isBatchFull { try store.commit() }
             if interval.isDue(after: entry.data.count) {
                 self.part.progress?(self.position(of: outcome, from: start, to: goal, in: stream.file))
             }
         }
         // Otherwise the store holds one entry too many, and everything before that entry is committed.
-        if store.revision == outcome.revision { try store.commit() }
-        if let path = self.part.context.indexCachePath, !self.isDryRun, store.revision == outcome.revision,
+        let isAtEnd = !isPastEnd && store.revision == outcome.revision
+        if isAtEnd { try store.commit() }
+        if let path = self.part.context.indexCachePath, !self.isDryRun, isAtEnd,
             store.sizeBytes >= self.part.context.indexCacheBytes
         {
             try store.saveIndex(to: path, disk: self.part.disk)

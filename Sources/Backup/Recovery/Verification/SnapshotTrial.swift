@@ -18,8 +18,10 @@ package enum SnapshotTrial {
         _ manifest: SnapshotManifest, at path: String, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) {
         if manifest.hasManifest { try self.checkHash(manifest, path, disk, progress) }
-        let verdict = try Verify.run(path, disk: disk, progress: progress)
-        try verdict.findings.requireNoDamage()
+        var source = try RecoverySource.open(path, disk: disk)
+        // The hash at its end was checked too.
+        if manifest.hasManifest { source.database?.hasHash = false }
+        try Verify.run(source, disk: disk, progress: progress).findings.requireNoDamage()
     }
 
     /// Makes a data directory of a snapshot, as a restore does, and compares its keys with what the member said of them.

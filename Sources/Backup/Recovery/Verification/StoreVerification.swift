@@ -30,14 +30,12 @@ package struct StoreVerification: Sendable {
         var reader = CatalogReader(source, disk: disk, progress: progress)
         if let unreadable = reader.unreadableRoots.first { throw RecoveryError(unreadable) }
         if let notice = reader.catalog.coldStorageNotice { throw RecoveryError(.disk, "", notice) }
-        for snapshot in reader.catalog.usableSnapshots {
-            do throws(RecoveryError) {
-                try SnapshotTrial.check(snapshot, at: try snapshot.path, disk: disk, progress: progress)
-            } catch {
-                guard error.code != .disk else { throw error }
-                try reader.reject(snapshot, error)
-            }
+        var trials = ArchiveTrials(scratch: scratch)
+        // The download of a snapshot is kept only until the next one is read, so each replay follows the check of its own.
+        for timeline in reader.catalog.timelines {
+            for range in timeline.ranges { try Self.replayListed(range, of: timeline.clusterID, &trials, &reader) }
         }
+        for snapshot in reader.catalog.usableSnapshots { try reader.check(snapshot) }
         try reader.verify(reader.contents.segments)
         self.catalog = reader.catalog
         self.problems =
@@ -60,41 +58,78 @@ package struct StoreVerification: Sendable {
             }
         }
         self.unopened = reader.unopened.sorted { $0.key < $1.key }.map(\.value.description)
-        for timeline in self.catalog.timelines { try self.replay(timeline, scratch, reader) }
+        for timeline in self.catalog.timelines { try self.replay(timeline, trials, reader) }
     }
 
-    private mutating func replay(_ timeline: Timeline, _ scratch: String, _ reader: CatalogReader) throws(RecoveryError) {
+    /// The path from a snapshot of a range, or from its first entry, to its end.
+    private static func path(
+        through range: Timeline.WALRange, of timeline: Timeline, from snapshot: SnapshotManifest?
+    ) -> RecoveryPath {
+        var path = timeline.path(from: snapshot)
+        path.segments = range.segments.filter { $0.last >= snapshot?.lastEntry ?? 0 }
+        return path
+    }
+
+    /// The longest path through a range; nil if there is nothing to replay it onto.
+    private static func path(through range: Timeline.WALRange, of timeline: Timeline, _ reader: CatalogReader) -> RecoveryPath?
+    {
+        guard range.needsNoSnapshot || !range.snapshots.isEmpty else { return nil }
+        let path = Self.path(through: range, of: timeline, from: range.needsNoSnapshot ? nil : range.snapshots.first)
+        // The earlier timeline may be encrypted for a key that is no longer in use.
+        guard let snapshot = range.snapshots.first, let base = path.rebuiltBase,
+            reader.missingIdentity(along: base.parent) != nil
+        else { return path }
+        return Self.path(through: range, of: timeline, from: snapshot)
+    }
+
+    /// The HashKV that an external cluster reported last within a range.
+    private static func hash(in range: Timeline.WALRange, of timeline: Timeline) -> MemberHash? {
+        timeline.unit == .revisions ? range.snapshots.last?.labels.memberHash : nil
+    }
+
+    /// See ``ArchiveTrials/replayListed(_:expecting:_:)``.
+    private static func replayListed(
+        _ listed: Timeline.WALRange, of clusterID: String, _ trials: inout ArchiveTrials, _ reader: inout CatalogReader
+    ) throws(RecoveryError) {
+        func choose() -> (path: RecoveryPath, hash: MemberHash?)? {
+            guard let timeline = reader.catalog[clusterID],
+                let range = timeline.ranges.first(where: { $0.after == listed.after })
+            else { return nil }
+            return Self.path(through: range, of: timeline, reader).map { ($0, Self.hash(in: range, of: timeline)) }
+        }
+        while let (path, hash) = choose() {
+            if let snapshot = path.firstSnapshot, try reader.check(snapshot) { continue }
+            guard reader.missingIdentity(along: path) == nil else { return }
+            // Only its records show where an open segment ends.
+            if try reader.verify(Array(path.segments.suffix(1))) { continue }
+            if try reader.dateSnapshots(of: path) { continue }
+            return try trials.replayListed(path, expecting: hash, &reader)
+        }
+    }
+
+    private mutating func replay(_ timeline: Timeline, _ trials: ArchiveTrials, _ reader: CatalogReader) throws(RecoveryError) {
         let newest = timeline.snapshots.last
         self.ends[timeline.clusterID] = newest.map {
             ReplayResult(revision: $0.contents.reached, writtenBy: timeline.time(of: $0).roundedUp)
         }
-        for range in timeline.ranges where range.needsNoSnapshot || !range.snapshots.isEmpty {
-            var path = timeline.path(from: range.needsNoSnapshot ? nil : range.snapshots.first)
-            // The earlier timeline may be encrypted for a key that is no longer in use.
-            if let snapshot = range.snapshots.first, let base = path.rebuiltBase,
-                reader.missingIdentity(along: base.parent) != nil
-            {
-                path = timeline.path(from: snapshot)
-            }
-            let first = path.snapshot?.lastEntry ?? 0
-            path.segments = range.segments.filter { $0.last >= first }
+        for range in timeline.ranges {
+            guard let path = Self.path(through: range, of: timeline, reader) else { continue }
             guard reader.missingIdentity(along: path) == nil else {
                 if range.last >= newest?.lastEntry ?? 0 { self.unreplayed.insert(timeline.clusterID) }
                 continue
             }
             do throws(RecoveryError) {
-                let result = try Self.replay(path, scratch, reader)
+                let hash = Self.hash(in: range, of: timeline)
+                var outcome = try trials.outcome(of: path, expecting: hash, reader)
                 // The rows of a rebuilt base are checked with its digest. Its history need not be the members'.
-                if path.rebuiltBase != nil, let snapshot = range.snapshots.first {
-                    path = timeline.path(from: snapshot)
-                    path.segments = range.segments.filter { $0.last >= snapshot.lastEntry }
+                if path.rebuiltBase != nil, let hash, let snapshot = range.snapshots.first, snapshot.lastEntry < hash.revision {
+                    let own = Self.path(through: range, of: timeline, from: snapshot)
+                    outcome.mismatch = try trials.outcome(of: own, expecting: hash, reader).mismatch
                 }
-                if timeline.unit == .revisions, let hash = range.snapshots.last?.labels.memberHash,
-                    let mismatch = try ArchiveHashCheck.mismatch(along: path, with: hash, scratch, reader)
-                {
+                if let mismatch = outcome.mismatch {
                     self.problems.append("the WAL archive of timeline \(timeline.clusterID) is wrong: \(mismatch)")
                 }
-                if range.last >= newest?.lastEntry ?? 0 { self.ends[timeline.clusterID] = result }
+                if range.last >= newest?.lastEntry ?? 0 { self.ends[timeline.clusterID] = outcome.replay }
             } catch {
                 guard error.code != .disk else { throw error }
                 self.problems.append("the WAL archive of cluster \(timeline.clusterID) cannot be replayed: \(error)")
@@ -112,30 +147,24 @@ package struct StoreVerification: Sendable {
     ) throws(RecoveryError) -> (damaged: [SegmentSummary], replay: ReplayResult?, missingIdentity: RecoveryError?) {
         var reader = CatalogReader(source, disk: disk, progress: progress)
         if let unreadable = reader.unreadableRoots.first { throw RecoveryError(unreadable) }
-        let found = try reader.verifiedPath(readsAll: true) { $0[snapshot.labels.clusterID]?.path(from: snapshot) }
-        guard let path = found else { return ([], nil, nil) }
+        func choose(_ catalog: BackupCatalog) -> RecoveryPath? { catalog[snapshot.labels.clusterID]?.path(from: snapshot) }
+        var trials = scratch.map(ArchiveTrials.init)
+        if trials != nil, let path = try reader.verifiedPath(choose), reader.missingIdentity(along: path) == nil, path.replays {
+            try trials?.replayListed(path, expecting: hash, &reader)
+        }
+        guard let path = try reader.verifiedPath(readsAll: true, choose) else { return ([], nil, nil) }
         var damaged = reader.contents.segments.filter { $0.isVerified && ($0.damage != nil || $0.lacksTimes) }
         let missing = reader.missingIdentity(along: path)
-        guard let scratch, missing == nil, path.replays else { return (damaged, nil, missing) }
-        let replay = try self.replay(path, scratch, reader)
+        guard let trials, missing == nil, path.replays else { return (damaged, nil, missing) }
         let isComplete = path.gap?.cause != .coldArchive && damaged.allSatisfy { $0.damage?.lostThrough == $0.last }
+        let outcome = try trials.outcome(of: path, expecting: isComplete ? hash : nil, reader)
         // A hash does not tell which revision is wrong, so the first segment after the snapshot counts as damaged.
-        if isComplete, let hash, var segment = path.segments.first(where: { $0.last > snapshot.lastEntry }),
-            let mismatch = try ArchiveHashCheck.mismatch(along: path, with: hash, scratch, reader)
-        {
+        if let mismatch = outcome.mismatch, var segment = path.segments.first(where: { $0.last > snapshot.lastEntry }) {
             segment.damage = .init(mismatch, lostThrough: segment.last)
             segment.last = max(segment.after, snapshot.lastEntry)
             segment.times = nil
             damaged = [segment] + damaged.filter { $0.path != segment.path }
         }
-        return (damaged, replay, nil)
-    }
-
-    private static func replay(
-        _ path: RecoveryPath, _ scratch: String, _ reader: CatalogReader
-    ) throws(RecoveryError) -> ReplayResult {
-        try reader.withState(at: .latest, along: path, scratch: scratch) {
-            ReplayResult(revision: $0.report.revision, writtenBy: $0.report.writtenBy)
-        }
+        return (damaged, outcome.replay, nil)
     }
 }

@@ -78,9 +78,11 @@ struct RevisionArchiveTests {
             #expect(try StoreVerification(source, scratch: etcd.scratch(), disk: RealDisk()).problems == [])
             var wrong = hashes[90]
             wrong.hash ^= 1
+            var copies = 0
             let damaged = try StoreVerification.checkArchive(
                 after: first, in: source, scratch: etcd.scratch(), expecting: wrong, disk: RealDisk()
-            ).damaged.first
+            ) { if $0.step == .copying, $0.done == $0.total { copies += 1 } }.damaged.first
+            #expect(copies == 1, "the comparison needs no replay of its own")
             #expect(damaged?.damage?.reason.contains("gives HashKV \(hashes[90].hash)") == true)
         }
     }
