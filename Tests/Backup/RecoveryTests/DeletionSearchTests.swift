@@ -54,6 +54,8 @@ struct DeletionSearchTests {
         var expected = try Self.restore(.revision(revision), backups, disk)
         expected.target = .beforeDelete(Self.key)
         expected.explain("\(Self.key) was last deleted by revision \(revision + 1)")
+        // The search commits at other entries, which may leave more free pages.
+        expected.databaseBytes = found.databaseBytes
         #expect(found == expected)
     }
 

@@ -47,7 +47,7 @@ struct ArchiveTrials {
     }
 
     /// Replays a path that was only listed, and verifies the segments that the replay reaches.
-    /// - Throws: Only if the store is unavailable or the scratch space is full. Any other failure may be the listing's.
+    /// - Throws: If a file cannot be read, or the scratch space is full. Any other failure may be the listing's.
     mutating func replayListed(
         _ path: RecoveryPath, expecting hash: MemberHash?, _ reader: inout CatalogReader
     ) throws(RecoveryError) {
@@ -61,7 +61,7 @@ struct ArchiveTrials {
                 verified.append(found)
             }
         } catch {
-            guard !error.isStoreAway, !error.isOutOfSpace else { throw error }
+            guard error.code != .disk || error.needsVerification, !error.isOutOfSpace else { throw error }
         }
         reader.accept(verified)
     }
