@@ -61,9 +61,9 @@ private final class Machine {
         self.follower = Self.controller(self.bucket, self.disk, Self.source(nil))
     }
 
-    func write(through index: UInt64) throws {
+    func write(through index: UInt64, value: [UInt8] = [7]) throws {
         let entries = (self.last + 1...index).map { index in
-            let put = PutRequest(key: Array("orders/\(index)".utf8), value: [7])
+            let put = PutRequest(key: Array("orders/\(index)".utf8), value: value)
             return RaftEntry(term: 1, index: index, data: InternalRaftRequest(operation: .put(put)).encoded())
         }
         try self.log.append(entries, HardState(term: 1, vote: 7, commit: index))
@@ -211,6 +211,25 @@ struct SentArchiveTests {
         try bucket.memory.remove([piece])
         await machine.finish()
         #expect(try bucket.memory.stat(piece) != nil, "a lost piece is uploaded again")
+    }
+
+    @Test("A new archiver uploads what the store lacks without waiting for a timer", .timeLimit(.minutes(1)))
+    func startsAtOnce() async throws {
+        let bucket = OneBucket()
+        let machine = try Machine(bucket)
+        let disk = BackupDisk(machine.disk, stores: bucket, scratch: "/scratch")
+        // The later ones find a spool, and the last needs several rounds to read the WAL.
+        for (last, size) in [(3, 1), (5, 1), (15, 1 << 20)] as [(UInt64, Int)] {
+            try machine.write(through: last, value: [UInt8](repeating: 7, count: size))
+            let archives = LogArchives(disk: disk, clock: machine.clock, buckets: bucket)
+            archives.begin()
+            _ = await archives.follow("orders", Machine.source(.init(index: last, at: machine.clock.now())), FakeConnector())
+            try await waitUntil("entry \(last) is uploaded") {
+                await archives.observation(of: "orders")?.position.index == last
+            }
+            await archives.end()
+            try await waitUntil("the archiver has ended") { archives.isIdle }
+        }
     }
 
     @Test("The end waits for a bucket for so long, and says what that lacks", arguments: [false, true])

@@ -43,6 +43,8 @@ actor LogArchiveFollower {
     /// The state after the last ``step(_:)``. Read by other threads.
     private let published = Mutex<(archive: ArchiveObservation, maxLag: Duration)?>(nil)
     private let uploadDue = Wakeup()
+    /// Signaled when the spool continues what the store has, so that rounds can begin.
+    let prepared = Wakeup()
     let housekeepingDue = Wakeup()
     let watchDue = Wakeup()
 
@@ -130,7 +132,8 @@ actor LogArchiveFollower {
         self.idleRounds = idlePause == nil ? 0 : self.idleRounds + 1
         let pause = if let idlePause { idlePause } else { await self.round(clock) }
         self.publish()
-        if self.uploadTrigger != before { self.uploadDue.signal() }
+        // The first upload waits for the rounds to catch up. What it left out would be held back for a batch.
+        if self.upload.stored == nil ? pause > .zero : self.uploadTrigger != before { self.uploadDue.signal() }
         if self.comparison.isWatchDue(newestEntry: self.spool.observation?.position.index ?? 0) { self.watchDue.signal() }
         self.wakeHousekeeping()
         return pause
@@ -484,6 +487,8 @@ actor LogArchiveFollower {
             let delay = await self.sender.timeUntilDue(end, clock)
         {
             await self.uploadDue.wait(atMost: max(delay, .milliseconds(100)), clock)
+        } else if self.isSteady || self.upload.stored == nil, self.upload.status.retryDelay == .zero {
+            await self.uploadDue.wait(atMost: self.pause, clock)
         } else {
             try? await clock.sleep(for: self.syncPause)
         }
@@ -555,6 +560,7 @@ actor LogArchiveFollower {
             self.now = clock.now()
             // After a change, the archiver may not see the entries of the watched revisions again.
             if self.upload.prepared(result, hasSpool: hasSpool, at: self.now) { self.comparison.reset() }
+            if self.upload.phase == .uploading { self.prepared.signal() }
         }
         guard case .success(let change?) = result else { return [] }
         return [change]

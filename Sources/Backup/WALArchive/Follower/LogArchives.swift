@@ -277,23 +277,19 @@ package final class LogArchives: Sendable {
                 limiter: self.limiters.preparation)
             let follower = LogArchiveFollower(
                 source, sender: sender, disk: self.disk, on: threads.writing, clock: self.clock, connector: connector)
-            // One that was let go may still be changing what is here.
-            let settled = Task { await sender.settle() }
             let worker = HousekeepingWorker(
                 route, in: self.buckets, holds: self.holds, disk: self.disk,
                 on: threads.housekeeping)
             let cluster = key.split(separator: "/").suffix(2).joined(separator: "/")
             let tell: @Sendable (String) -> Void = { [log = self.tell] in log("\(cluster): \($0)") }
             let sending = Task { [clock, tell] in
-                await settled.value
+                // One that was let go may still be changing what is here.
+                await sender.settle()
                 await Self.send(follower, clock, tell)
             }
             let tasks = [
                 sending,
-                Task { [clock, limiters] in
-                    await settled.value
-                    await Self.copy(follower, limiters.rounds, clock)
-                },
+                Task { [clock, limiters] in await Self.copy(follower, limiters.rounds, clock) },
                 Task { [clock] in await Self.listen(follower, connector, clock) },
                 Task { [clock, tell, limiters] in await Self.housekeep(follower, worker, limiters.housekeeping, clock, tell) },
             ]
@@ -358,6 +354,7 @@ package final class LogArchives: Sendable {
     }
 
     private static func copy(_ follower: LogArchiveFollower, _ limiter: StartupLimiter, _ clock: any WallClock) async {
+        await follower.prepared.wait()
         while !Task.isCancelled, await follower.isOpening {
             try? await clock.sleep(for: await limiter.run { await follower.step(clock) })
         }
