@@ -24,7 +24,9 @@ package struct KeyList: Sendable, Hashable {
         package private(set) var lastRevision: Int64
         /// The lowest and the highest entry that made a change.
         private(set) var entries: ClosedRange<UInt64>?
-        private var changes: [[UInt8]: [Change]] = [:]
+        /// For each change in order, the length of its key, the key, and its six numbers, with varints. One request can delete
+        /// millions of keys, and they stay here until a later segment has a revision, so a key has no allocation of its own.
+        private(set) var records: [UInt8] = []
 
         package init(after revision: Int64) {
             self.afterRevision = revision
@@ -34,10 +36,15 @@ package struct KeyList: Sendable, Hashable {
         /// Adds the events of the next revision.
         package mutating func add(_ events: [WatchEvent], revision: Int64, entry: UInt64) {
             for event in events {
-                self.changes[event.kv.key, default: []].append(
-                    Change(
-                        kind: KeyChangeKind(event), revision: revision, entry: entry, createRevision: event.kv.createRevision,
-                        version: event.kv.version, size: event.kv.value.count))
+                let kv = event.kv
+                self.records.append(varint: UInt64(kv.key.count))
+                self.records += kv.key
+                self.records.append(varint: UInt64(KeyChangeKind(event).rawValue))
+                self.records.append(varint: UInt64(bitPattern: revision))
+                self.records.append(varint: entry)
+                self.records.append(varint: UInt64(bitPattern: kv.createRevision))
+                self.records.append(varint: UInt64(bitPattern: kv.version))
+                self.records.append(varint: UInt64(kv.value.count))
             }
             self.lastRevision = revision
             self.entries = min(entry, self.entries?.lowerBound ?? entry)...max(entry, self.entries?.upperBound ?? entry)
@@ -49,37 +56,62 @@ package struct KeyList: Sendable, Hashable {
             writer.int64(Field.afterRevision, self.afterRevision)
             writer.int64(Field.lastRevision, self.lastRevision)
             writer.uint64(Field.lastEntry, lastEntry)
-            writer.bytes(Field.marks, Self.packed(marks.flatMap { [$0.index, UInt64(bitPattern: $0.time.nanoseconds)] }))
-            for (key, changes) in self.changes.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
-                var numbers: [UInt64] = []
-                var previous = (revision: self.afterRevision, entry: UInt64(0))
-                for change in changes {
-                    numbers += [
-                        UInt64(change.kind.rawValue), UInt64(bitPattern: change.revision &- previous.revision),
-                        change.entry &- previous.entry, UInt64(bitPattern: change.createRevision),
-                        UInt64(bitPattern: change.version), UInt64(change.size),
-                    ]
-                    previous = (change.revision, change.entry)
+            var packed: [UInt8] = []
+            for mark in marks {
+                packed.append(varint: mark.index)
+                packed.append(varint: UInt64(bitPattern: mark.time.nanoseconds))
+            }
+            writer.bytes(Field.marks, packed)
+            var keys = self.sortedKeys[...]
+            while let key = keys.first.map({ self.records[$0] }) {
+                packed = []
+                var previous = (revision: UInt64(bitPattern: self.afterRevision), entry: UInt64(0))
+                while let range = keys.first, self.records[range] == key {
+                    keys.removeFirst()
+                    var offset = range.upperBound
+                    packed.append(varint: self.number(at: &offset))
+                    let (revision, entry) = (self.number(at: &offset), self.number(at: &offset))
+                    packed.append(varint: revision &- previous.revision)
+                    packed.append(varint: entry &- previous.entry)
+                    for _ in 3..<KeyList.numbersPerChange { packed.append(varint: self.number(at: &offset)) }
+                    previous = (revision, entry)
                 }
-                writer.bytes(Field.key, key, always: true)
-                writer.bytes(Field.changes, Self.packed(numbers))
+                writer.bytes(Field.key, Array(key), always: true)
+                writer.bytes(Field.changes, packed)
             }
             return KeyList(
                 clusterID: clusterID, afterRevision: self.afterRevision, lastRevision: self.lastRevision, lastEntry: lastEntry,
                 marks: marks, bytes: writer.take())
         }
 
-        /// The content of a packed repeated field.
-        private static func packed(_ numbers: [UInt64]) -> [UInt8] {
-            var bytes: [UInt8] = []
-            for var number in numbers {
-                while number >= 0x80 {
-                    bytes.append(UInt8(truncatingIfNeeded: number) | 0x80)
-                    number >>= 7
-                }
-                bytes.append(UInt8(number))
+        /// Where each change has its key in ``records``, ordered by key and then by age.
+        private var sortedKeys: [Range<Int>] {
+            var (keys, offset): ([Range<Int>], Int) = ([], 0)
+            while offset < self.records.count {
+                let length = Int(self.number(at: &offset))
+                keys.append(offset..<offset + length)
+                offset += length
+                for _ in 0..<KeyList.numbersPerChange { _ = self.number(at: &offset) }
             }
-            return bytes
+            let records = self.records
+            keys.sort { left, right in
+                for (one, other) in zip(left, right) where records[one] != records[other] {
+                    return records[one] < records[other]
+                }
+                return (left.count, left.lowerBound) < (right.count, right.lowerBound)
+            }
+            return keys
+        }
+
+        /// Reads a varint of ``records``, and moves past it.
+        private func number(at offset: inout Int) -> UInt64 {
+            var (number, shift): (UInt64, UInt64) = (0, 0)
+            repeat {
+                number |= UInt64(self.records[offset] & 0x7F) << shift
+                shift += 7
+                offset += 1
+            } while self.records[offset - 1] >= 0x80
+            return number
         }
     }
 
@@ -172,5 +204,16 @@ extension KeyList {
         self.marks = stride(from: 0, to: numbers.count, by: 2).map {
             TimeMark(index: numbers[$0], time: Timestamp(nanoseconds: Int64(bitPattern: numbers[$0 + 1])))
         }
+    }
+}
+
+extension [UInt8] {
+    fileprivate mutating func append(varint number: UInt64) {
+        var number = number
+        while number >= 0x80 {
+            self.append(UInt8(truncatingIfNeeded: number) | 0x80)
+            number >>= 7
+        }
+        self.append(UInt8(number))
     }
 }
