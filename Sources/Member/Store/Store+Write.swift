@@ -88,6 +88,7 @@ extension Store {
         guard !self.written.isEmpty else { return }
         self.revision += 1
         try self.notify()
-        self.written.removeAll(keepingCapacity: true)
+        // One deletion can have millions of rows, whose room would be held for good.
+        self.written.removeAll(keepingCapacity: self.written.count <= 1024)
     }
 }

@@ -38,6 +38,14 @@ struct Bench: ~Copyable {
 @Suite struct StoreTests {
     private func key(_ text: String) -> [UInt8] { Array(text.utf8) }
 
+    @Test func aLargeDeletionLeavesNoRoomForItsRows() throws {
+        var bench = Bench()
+        for number in 0..<5000 { try bench.put("k\(number)") }
+        try bench.apply(.deleteRange(DeleteRangeRequest(key: [0], rangeEnd: [0])))
+        let capacity = bench.store.written.capacity
+        #expect(capacity < 5000)
+    }
+
     /// The hashes that etcd itself gave for these very changes.
     @Test func hashesOfEtcd() throws {
         var bench = Bench()
