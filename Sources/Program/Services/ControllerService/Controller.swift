@@ -1,7 +1,6 @@
 internal import APIServer
 internal import Agents
 internal import Backups
-internal import CMalloc
 internal import Client
 internal import Controller
 package import EtcdWire
@@ -29,11 +28,7 @@ package enum Controller {
     package static func run(
         _ options: RunOptions, log: Logger, display: StatusDisplay?, makeDrills: (DrillEnvironment) -> any DrillService
     ) async throws {
-        // Fixed thresholds. Otherwise glibc raises them to the size of an upload's parts, and keeps freed parts in every arena.
-        mallopt(M_MMAP_THRESHOLD, 2 << 20)
-        mallopt(M_TRIM_THRESHOLD, 4 << 20)
-        // Each arena keeps its freed memory, and by default there are eight for each core.
-        mallopt(M_ARENA_MAX, 4)
+        Heap.configure()
         let (clock, disk) = (SystemClock(), RealDisk())
         let connector = GRPCConnector()
         let deployment = try await self.kubernetes(options, disk, clock, log)
@@ -111,6 +106,7 @@ package enum Controller {
         if memory.kubernetes == nil { services.append(UntilShutdown { await memory.client.look() }) }
         if let pods { services.append(UntilShutdown { await pods.follow() }) }
         if let display { services.append(UntilShutdown { await display(memory.client) }) }
+        services.append(UntilShutdown { await Heap.trimPeriodically(clock) })
         services.append(news)
         try await self.run(services, log) {
             await hosts.shutdown()
