@@ -95,8 +95,9 @@ package struct RecordKeeper: Sendable {
             }
         }
         guard target == .membersAndStore else { return }
-        // Every step of a restore changes the record, and clients have no cluster meanwhile.
-        let isUrgent = paths.backups.isInBucket && cluster.status.operation?.type == .restore
+        // Every step of these changes the record, and an upload takes five round trips. Meanwhile clients have no cluster, or one
+        // with too few members.
+        let isUrgent = paths.backups.isInBucket && [.restore, .scaleUp].contains(cluster.status.operation?.type)
         await self.upload.startIfDue(
             for: Upload(record: record, store: paths.backups), waitingAtMost: isUrgent ? .zero : .milliseconds(250)
         ) { failures in

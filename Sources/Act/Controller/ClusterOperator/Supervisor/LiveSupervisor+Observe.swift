@@ -1,6 +1,7 @@
 internal import Backups
 internal import ClusterState
 internal import Resources
+internal import Synchronization
 internal import WALArchive
 internal import Workers
 
@@ -36,6 +37,13 @@ extension LiveSupervisor {
         cluster.spec.external == nil ? nil : self.externalTasks?.role(in: cluster, seeing: fingerprint)
     }
 
+    /// Whether the archive is listed only once its archiver has started, later in this first turn. In a bucket that takes many
+    /// round trips. An external cluster's archiver needs the listing.
+    func startsArchiverFirst(of cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster) -> Bool {
+        self.state.withLock { $0.basis == nil } && paths.backups.isInBucket && cluster.spec.external == nil
+            && ArchiveWork(cluster.spec, cluster.status, observed).hasSource
+    }
+
     /// Adds the workers' last results, in place of any that the observation has.
     func addResults(of stored: EtcdCluster, _ paths: ClusterPaths, to observed: inout ObservedCluster) async {
         let role = self.role(in: stored, seeing: observed.fingerprint)
@@ -47,7 +55,10 @@ extension LiveSupervisor {
         }
         let isArchived = role?.mayArchive(stored) != false && ArchiveWork(cluster.spec, cluster.status, observed).hasSource
         observed.archive = isArchived ? await self.archiver.observation(of: self.key, within: LogArchives.timeout) : nil
-        observed.archives = await self.stores.archiveListings.listing(of: cluster, paths, observed)
+        let listings = self.stores.archiveListings
+        observed.archives =
+            self.startsArchiverFirst(of: stored, paths, observed)
+            ? listings.lastListing(damaged: []) : await listings.listing(of: cluster, paths, observed)
         observed.copies = self.copies.observations(of: stored, archive: observed.archive)
         observed.site = self.sites.observation(of: stored, paths)
         observed.replica = self.replica.status

@@ -141,6 +141,8 @@ extension LiveSupervisor {
         if self.comparesData, self.state.withLock({ $0.basis == nil }) {
             await self.hasher.removeAbandonedFiles(ClusterPaths(cluster))
         }
+        let paths = ClusterPaths(cluster)
+        let lacksArchives = self.startsArchiverFirst(of: cluster, paths, observation)
         let observedAt = self.state.withLock { state in
             state.basis = Basis(cluster, observation)
             state.archive = work.archive
@@ -150,7 +152,7 @@ extension LiveSupervisor {
         if work.keepsRootPassword { _ = try? await self.authorities.keepRootPassword(of: cluster) }
         if work.holdsElection { await self.elect(cluster, observation) }
         // That step may have lost the lease since the decision.
-        let (role, paths) = (self.role(in: cluster, seeing: observation.fingerprint), ClusterPaths(cluster))
+        let role = self.role(in: cluster, seeing: observation.fingerprint)
         if work.storesHostFiles, role?.isInherited(by: cluster) == false {
             await self.externalTasks?.storeHostFiles(of: cluster, observation) { [observer] in
                 await observer.encryptionAtRest(in: observation)
@@ -170,6 +172,7 @@ extension LiveSupervisor {
         }
         observed.archive = await self.archive.run(
             archive, for: cluster, paths, observed, continuesArchive: role?.continuesArchive ?? false)
+        if lacksArchives { observed.archives = await self.stores.archiveListings.listing(of: cluster, paths, observed) }
         if let target = work.record { await self.records.run(target, for: cluster, paths) }
         await self.life.run(for: cluster, paths, observed, hasClaimedStore: self.state.withLock { $0.hasClaimedStore })
         await self.copies.run(work.copies, for: cluster, paths, observed)
