@@ -8,6 +8,8 @@ internal import Platform
 /// The log is committed before the database, so after a crash it can only be ahead; see ``resume(at:revision:)``.
 final class UndoLog {
     private static let chunkBytes = 64 << 10
+    /// How many bytes of chunks are dropped before the memory of their pages is given back.
+    private static let yieldBytes = 4 << 20
 
     var metadata: ReplicaMetadata
     /// The entry that is being applied.
@@ -22,6 +24,7 @@ final class UndoLog {
     private var recordBytes = 0
     /// Encoded chunks that have not been committed.
     private var pending: [[UInt8]] = []
+    private var droppedBytes = 0
 
     /// - Parameter metadata: For a new file; nil to read it.
     init(_ path: String, disk: any Disk, metadata: ReplicaMetadata? = nil) throws(BoltError) {
@@ -79,6 +82,10 @@ final class UndoLog {
             }
         }
         self.pending = []
+        // Each chunk is read when it is dropped, so in time the whole file would be resident.
+        guard self.droppedBytes >= Self.yieldBytes else { return }
+        self.droppedBytes = 0
+        self.database.yieldMemory()
     }
 
     /// Changes what the history says that some buckets held after an entry, for the rows that later committed entries have changed.
@@ -131,6 +138,7 @@ final class UndoLog {
             guard excess > 0 || chunk.seconds < (self.now - limit.age).seconds else { return }
             try transaction.remove(key, in: UndoChunk.bucket)
             excess -= Int64(row?.count ?? 0)
+            self.droppedBytes += row?.count ?? 0
             self.metadata.firstChunk += 1
             self.metadata.oldestEntry = chunk.entry
             self.metadata.oldestRevision = chunk.revision
