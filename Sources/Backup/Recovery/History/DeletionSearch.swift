@@ -128,7 +128,7 @@ struct DeletionSearch {
             var log = self.search(part, after: database.index, before: end, isLeased: trace.isLeased)
             // The store has no list of the open segment.
             if let path = part.backups?.path, let listed = lists?.lists(along: path), try log.findsNothing(after: listed) {
-                return try self.find(in: listed, lists)
+                return try self.find(in: listed, lists) ?? trace.last
             }
             if let found = try log.findDeletion(continuing: trace, builds: builds) ?? trace.last { return found }
             end = database.index

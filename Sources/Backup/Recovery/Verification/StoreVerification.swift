@@ -151,6 +151,8 @@ package struct StoreVerification: Sendable {
         var trials = scratch.map(ArchiveTrials.init)
         if trials != nil, let path = try reader.verifiedPath(choose), reader.missingIdentity(along: path) == nil, path.replays {
             try trials?.replayListed(path, expecting: hash, &reader)
+            // The replay ends at the first damage, and there may be more.
+            _ = try reader.verify(path.segments)
         }
         guard let path = try reader.verifiedPath(readsAll: true, choose) else { return ([], nil, nil) }
         var damaged = reader.contents.segments.filter { $0.isVerified && ($0.damage != nil || $0.lacksTimes) }
