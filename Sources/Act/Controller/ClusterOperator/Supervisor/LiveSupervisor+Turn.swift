@@ -172,8 +172,8 @@ extension LiveSupervisor {
         }
         observed.archive = await self.archive.run(
             archive, for: cluster, paths, observed, continuesArchive: role?.continuesArchive ?? false)
-        if lacksArchives { observed.archives = await self.stores.archiveListings.listing(of: cluster, paths, observed) }
         if let target = work.record { await self.records.run(target, for: cluster, paths) }
+        if lacksArchives { observed.archives = await self.stores.archiveListings.listing(of: cluster, paths, observed) }
         await self.life.run(for: cluster, paths, observed, hasClaimedStore: self.state.withLock { $0.hasClaimedStore })
         await self.copies.run(work.copies, for: cluster, paths, observed)
         if let sites = work.sites { await self.sites.run(sites, for: cluster, paths, observed) }
