@@ -1,4 +1,6 @@
 import Backups
+import EtcdFiles
+import EtcdWire
 import Platform
 import Synchronization
 import Testing
@@ -63,5 +65,30 @@ struct ReplicaMemoryTests {
         log.limit = (.seconds(1), .max)
         for _ in 0..<3 { try log.commit() }
         #expect(disk.yields.withLock { $0 } == before + 1)
+    }
+
+    @Test("Nor do the pages that a compaction has read")
+    func compaction() throws {
+        let disk = YieldCountingDisk()
+        var request = RestoreRequest(from: [try Self.member(on: disk)], to: "/out")
+        // The WAL does not show that its cluster began empty.
+        request.allowsDamagedLog = true
+        _ = try Restore.materialize(request, disk: disk)
+        #expect(disk.yields.withLock { $0 } == 1)
+    }
+
+    /// A WAL with two versions of a key, and their compaction.
+    private static func member(on disk: any Disk) throws -> String {
+        let put = InternalRaftRequest.Operation.put(PutRequest(key: [1]))
+        let entries = [put, put, .compaction(CompactionRequest(revision: 3))].enumerated().map {
+            RaftEntry(term: 2, index: UInt64($0.offset + 1), data: InternalRaftRequest(operation: $0.element).encoded())
+        }
+        try disk.makeDirectory("/m/member")
+        let log = try WriteAheadLog.create(
+            "/m/member/wal", metadata: WALMetadata(nodeID: 7, clusterID: 9).encoded(), disk: disk,
+            configuration: WALConfiguration(preallocates: false))
+        try log.append(entries, HardState(term: 2, vote: 7, commit: 3))
+        try log.close()
+        return "/m"
     }
 }

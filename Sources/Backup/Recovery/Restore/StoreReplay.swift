@@ -173,6 +173,9 @@ final class StoreReplay {
             guard self.backend.pendingBytes > Self.maxDryRunBytes else { return }
             throw RecoveryError.needingCopy("the replica lacks too many writes")
         }
+        // A compaction may read every page, and a replica would keep them resident.
+        let wasCompacting = self.store.isCompacting
+        defer { if wasCompacting { self.backend.bolt.yieldMemory() } }
         while self.store.isCompacting {
             do throws(StoreError) { try self.store.compactionStep(limit: Self.compactionStep) } catch {
                 throw RecoveryError(.damaged, self.path, error.message)
