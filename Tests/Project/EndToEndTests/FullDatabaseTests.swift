@@ -76,7 +76,10 @@ extension EndToEnd {
                 let cluster = try await stage.awaits("the restored cluster is Ready or Stalled") {
                     $0.condition("Stalled") != nil || $0.status.lastRestore != nil && $0.condition("Ready")?.status == .true
                 }
-                #expect(cluster.condition("Stalled") == nil && !cluster.status.maintenance.lastDefragmentation.isEmpty)
+                #expect(cluster.condition("Stalled") == nil)
+                // The restore has left the history out, so nothing needed a defragmentation.
+                #expect(cluster.status.maintenance.lastDefragmentation.isEmpty)
+                #expect(cluster.status.members.allSatisfy { $0.dbSize < 4_000_000 })
             }
         }
 
