@@ -89,11 +89,15 @@ struct DenseRestoreTests {
     @Test("A snapshot file that is replaced between its check and its copy is refused")
     func replaced() throws {
         let (member, _) = try Self.snapshot(seed: 1)
-        let other = try Self.snapshot(seed: 2).member.disk.contents(of: "/s.db")
+        // Only values differ, which no check of pages or rows would see.
+        let other = try member.disk.contents(of: "/s.db")
+            .replacing([UInt8](repeating: 0x2E, count: 40), with: [UInt8](repeating: 0x2C, count: 40))
+        var request = RestoreRequest(from: ["/s.db"], to: "/out")
+        request.skipsHashCheck = true
         let disk = member.disk
         try disk.writeAndSync(other, to: "/next.db")
         let error = #expect(throws: RecoveryError.self) {
-            try Restore.run(RestoreRequest(from: ["/s.db"], to: "/out"), disk: disk) { progress in
+            try Restore.run(request, disk: disk) { progress in
                 if progress.step == .walking { try? disk.rename("/next.db", to: "/s.db") }
             }
         }

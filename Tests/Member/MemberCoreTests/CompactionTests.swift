@@ -35,8 +35,8 @@ struct CompactionTests {
         for _ in 0..<45 { try cluster.step() }
         let isWaiting = machine.core.store.isCompacting && !machine.core.hasWork
         #expect(isWaiting)
-        // One batch is being synced, and one waits.
-        #expect((300...500).contains(machine.core.store.counts.rowsCompacted))
+        // A batch has 200 rows. At most one is being synced, and one waits.
+        #expect((200...400).contains(machine.core.store.counts.rowsCompacted))
         _ = try #require(try cluster.ask(0, .put(PutRequest(key: [1])))).get()
         machine.isDatabaseStalled = false
         #expect(try cluster.run { cluster.answers[compaction] != nil })
