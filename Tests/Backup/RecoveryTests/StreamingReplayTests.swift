@@ -212,6 +212,27 @@ struct StreamingReplayTests {
         #expect(report.revision == 10 && overlaps.load(ordering: .relaxed) == SegmentPrefetcher.depth - 1)
     }
 
+    @Test("The verification of a store downloads small segments further ahead than a restore does")
+    func verificationPrefetch() async throws {
+        let memory = SimulatedDisk(seed: 1)
+        let backups = try await ScriptedBackups(in: "/b", disk: memory, segmentBytes: 5000)
+        for _ in 0..<24 { try backups.put("k", bytes: 5000) }
+        let names = try backups.segments().map { String($0.dropFirst(backups.path.count + 1)) }
+        let bucket = try Self.bucket(of: backups, on: memory)
+        let started = DispatchSemaphore(value: 0)
+        let overlaps = Atomic(0)
+        bucket.fail { operation, name in
+            guard operation == .read, let position = names.firstIndex(of: name) else { return nil }
+            if position == 15 { started.signal() }
+            if position == 5, started.wait(timeout: .now() + 20) == .success { overlaps.add(1, ordering: .relaxed) }
+            return nil
+        }
+        let disk = BackupDisk(memory, stores: OnlyStore(only: bucket), scratch: "/scratch", keeps: nil)
+        let source = try #require(try BackupSource(store: "s3://bucket", disk: disk))
+        let result = try await onOwnThread { try StoreVerification(source, scratch: "/out", disk: disk) }
+        #expect(result.problems == [] && overlaps.load(ordering: .relaxed) == 1)
+    }
+
     @Test("A cancelled replay ends at the next entry, and leaves nothing")
     func cancellation() async throws {
         let disk = SimulatedDisk(seed: 1)

@@ -17,6 +17,8 @@ package struct CatalogReader {
     /// Why each encrypted file could not be opened, by its path. Their stored bytes are intact.
     private(set) var unopened: [String: RecoveryError] = [:]
     let inventory: ArchiveInventory
+    /// Whether every file will be verified, so that none is downloaded in vain however far ahead that is done.
+    var verifiesAllFiles = false
     private let progress: ProgressReport?
     /// URIs of the snapshots that were hashed. No path is offered from one whose hash is wrong.
     private(set) var hashed: Set<String> = []
@@ -195,6 +197,25 @@ package struct CatalogReader {
         return true
     }
 
+    /// Checks snapshots in turn. Only those of one block are downloaded ahead: opening a large one evicts the one before it.
+    mutating func check(_ snapshots: [SnapshotManifest]) throws(RecoveryError) {
+        let unchecked = snapshots.filter { !self.checked.contains($0.uri) }
+        let small = unchecked.map { $0.storedBytes <= BackupDisk.blockSize ? (try? $0.path) ?? "" : "" }
+        let prefetcher = SegmentPrefetcher(small, disk: self.inventory.disk, isFirstBlockOnly: true)
+        for (position, snapshot) in unchecked.enumerated() {
+            prefetcher.advance(to: position)
+            try self.check(snapshot)
+        }
+    }
+
+    /// Prefetchers for the first block of each segment's file with each suffix; none unless ``verifiesAllFiles``.
+    func firstBlockPrefetchers(of segments: [String], suffixes: [String] = [""]) -> [SegmentPrefetcher] {
+        guard self.verifiesAllFiles else { return [] }
+        return suffixes.map { suffix in
+            SegmentPrefetcher(segments.map { $0 + suffix }, disk: self.inventory.disk, isFirstBlockOnly: true)
+        }
+    }
+
     /// Takes over segments that the ``inventory`` has verified.
     mutating func accept(_ verified: [SegmentSummary]) {
         let byPath = Dictionary(verified.map { ($0.path, $0) }) { first, _ in first }
@@ -211,9 +232,13 @@ package struct CatalogReader {
             let segment = self.contents.segments[$0]
             return !segment.isVerified && segment.coldStorageClass == nil && wanted.contains(segment.path)
         }
-        let prefetcher = SegmentPrefetcher(places.map { self.contents.segments[$0].path }, disk: self.inventory.disk)
+        let paths = places.map { self.contents.segments[$0].path }
+        // A segment that cannot be decrypted is compared with the record of its stored form.
+        let suffixes = ["", ArchiveDirectory.timesSuffix] + (self.unopened.isEmpty ? [] : [ArchiveDirectory.storedSuffix])
+        let prefetchers =
+            [SegmentPrefetcher(paths, disk: self.inventory.disk)] + self.firstBlockPrefetchers(of: paths, suffixes: suffixes)
         for (done, place) in places.enumerated() {
-            prefetcher.advance(to: done)
+            for prefetcher in prefetchers { prefetcher.advance(to: done) }
             let segment = self.contents.segments[place]
             self.progress?(
                 RecoveryProgress(.reading, segment.directory, done: Int64(done), total: Int64(places.count), unit: .segments))

@@ -55,8 +55,13 @@ struct ArchiveTrials {
         try reader.verify(Array(path.segments.prefix(1)))
         var unread = Dictionary(path.segments.dropFirst().filter { !$0.isVerified }.map { ($0.path, $0) }) { first, _ in first }
         var verified: [SegmentSummary] = []
+        // The replay has read all time marks before it opens a segment.
+        let paths = path.segments.map(\.path).filter { unread[$0] != nil }
+        let positions = Dictionary(zip(paths, paths.indices)) { first, _ in first }
+        let prefetchers = reader.firstBlockPrefetchers(of: paths)
         do throws(RecoveryError) {
             self.outcomes[Key(path, hash)] = try self.replay(path, hash, reader) { [inventory = reader.inventory] file in
+                if let position = positions[file] { for prefetcher in prefetchers { prefetcher.advance(to: position) } }
                 guard let listed = unread.removeValue(forKey: file), let found = try? inventory.verify(listed) else { return }
                 verified.append(found)
             }

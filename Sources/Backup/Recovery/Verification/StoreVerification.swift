@@ -30,24 +30,28 @@ package struct StoreVerification: Sendable {
         var reader = CatalogReader(source, disk: disk, progress: progress)
         if let unreadable = reader.unreadableRoots.first { throw RecoveryError(unreadable) }
         if let notice = reader.catalog.coldStorageNotice { throw RecoveryError(.disk, "", notice) }
+        reader.verifiesAllFiles = true
         var trials = ArchiveTrials(scratch: scratch)
         // The download of a snapshot is kept only until the next one is read, so each replay follows the check of its own.
         for timeline in reader.catalog.timelines {
             for range in timeline.ranges { try Self.replayListed(range, of: timeline.clusterID, &trials, &reader) }
         }
-        for snapshot in reader.catalog.usableSnapshots { try reader.check(snapshot) }
+        try reader.check(reader.catalog.usableSnapshots)
         try reader.verify(reader.contents.segments)
         self.catalog = reader.catalog
         self.problems =
             source.notes + reader.results.damagedSnapshots.sorted { $0.key < $1.key }.map { "\($0.key): \($0.value)" }
         // Snapshots of other tools never had a manifest.
-        for snapshot in source.snapshots where snapshot.hasManifest || snapshot.uri.hasSuffix(".snapshot") {
-            // The source may have only a copy of the manifest, from the store's index.
-            let path = try snapshot.path
-            let stored = try RecoveryError.inStore { () throws(BackupError) in try SnapshotManifest.beside(path, disk: disk) }
-            if stored == nil || !snapshot.hasManifest {
-                self.problems.append("\(snapshot.name): its manifest is missing or damaged")
+        let own = source.snapshots.filter { $0.hasManifest || $0.uri.hasSuffix(".snapshot") }
+        let paths = try own.map { snapshot throws(RecoveryError) in try snapshot.path }
+        // The source may have only a copy of a manifest, from the store's index.
+        let areStored = try RecoveryError.inStore { () throws(BackupError) in
+            try ConcurrentReads.map(paths, in: paths.first ?? "") { path throws(BackupError) in
+                try SnapshotManifest.beside(path, disk: disk) != nil
             }
+        }
+        for (snapshot, isStored) in zip(own, areStored) where !isStored || !snapshot.hasManifest {
+            self.problems.append("\(snapshot.name): its manifest is missing or damaged")
         }
         for segment in reader.contents.segments {
             if case .damaged(let cause)? = segment.origin { self.problems.append(cause) }

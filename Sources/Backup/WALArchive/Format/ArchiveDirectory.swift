@@ -13,9 +13,9 @@ package import Platform
 /// blocks.
 package struct ArchiveDirectory: Sendable {
     static let manifestSuffix = ".manifest.json"
-    static let timesSuffix = ".times"
+    package static let timesSuffix = ".times"
     /// Of the file with the ``StoredForm`` of a closed segment that is compressed or encrypted.
-    static let storedSuffix = ".stored.json"
+    package static let storedSuffix = ".stored.json"
     /// Marks a closed segment whose time marks show an outage or a jump of the clock.
     static let jumpSuffix = ".jump"
     static let startName = "start.json"
