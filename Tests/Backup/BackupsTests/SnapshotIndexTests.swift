@@ -1,6 +1,7 @@
 import FakeBackupStore
 import Platform
 import Testing
+import WALArchive
 
 @testable import Backups
 
@@ -50,10 +51,12 @@ struct SnapshotIndexTests {
         #expect(self.files.takeCalls()[.put] == nil)
     }
 
-    @Test("Commands without a controller use it too")
-    func readByPath() async throws {
+    @Test("Commands without a controller use it too", arguments: [false, true])
+    func readByPath(throughViews: Bool) async throws {
         let expected = try await FileSnapshotStore.of(self.files).tend(self.owner).snapshots.map(\.sha256)
-        let disk = BackupDisk(SimulatedDisk(seed: 1), stores: Stores(only: self.files), scratch: "/scratch")
+        var disk: any Disk = BackupDisk(SimulatedDisk(seed: 1), stores: Stores(only: self.files), scratch: "/scratch")
+        // As `BackupAccess` builds it.
+        if throughViews { disk = DecodingDisk(ArchiveDisk(disk), keyring: Keyring(remedy: ""), scratch: "/scratch") }
         _ = self.files.takeCalls()
         let found = try SnapshotManifest.beside((0..<40).map { "s\($0).snapshot" }, in: self.files.uri, disk: disk)
         #expect(found.map { $0?.sha256 } == expected && self.files.takeCalls().values.reduce(0, +) <= 3)

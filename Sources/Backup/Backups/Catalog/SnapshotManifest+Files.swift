@@ -27,7 +27,7 @@ extension SnapshotManifest {
     /// - Parameter names: Of the files, without the store's path.
     package static func beside(_ names: [String], in store: String, disk: any Disk) throws(BackupError) -> [SnapshotManifest?] {
         var indexed: [String: [UInt8]] = [:]
-        if names.count >= SnapshotIndex.updateThreshold, let (files, entries) = (disk.stored as? BackupDisk)?.files(in: store) {
+        if names.count >= SnapshotIndex.updateThreshold, let (files, entries) = disk.underlyingBackupDisk?.files(in: store) {
             let index = SnapshotIndex(among: entries, of: files)
             for file in entries { indexed[FileName(file.name).leaf] = index[file] }
         }

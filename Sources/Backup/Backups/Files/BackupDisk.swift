@@ -283,6 +283,11 @@ private final class StoredFile: ReadOnlyFile {
     }
 }
 
+extension Disk {
+    /// The ``BackupDisk`` that this is, or is a view of. A command's disk has two views over it.
+    var underlyingBackupDisk: BackupDisk? { self as? BackupDisk ?? (self as? any DiskView)?.base.underlyingBackupDisk }
+}
+
 extension DiskFile {
     /// Closes a file of a bucket that will not be read again, and frees its download. Does nothing to any other file.
     func discardDownload() { (self as? StoredFile)?.end(keepsDownload: false) }
