@@ -11,6 +11,8 @@ package typealias SnapshotInspection = @Sendable (_ path: String, _ disk: any Di
 package struct FileSnapshotStore: SnapshotStore {
     /// How many snapshots are removed before others may use the thread that lists.
     private static let removalsAtOnce = 20
+    /// The same for marking them. In a bucket, these are marked concurrently.
+    private static let marksAtOnce = 16
 
     let directory: SnapshotDirectory
     let threads: BackupThreads
@@ -123,13 +125,18 @@ package struct FileSnapshotStore: SnapshotStore {
         }
     }
 
-    package func mark(_ manifest: SnapshotManifest, as owner: String) async throws(BackupError) {
-        let files = self.directory.files
-        try await self.threads.store.run { () throws(BackupError) in
-            let mark = SnapshotDirectory.owner(manifest.name)
-            try files.put(mark, Array(owner.utf8), if: .always)
-            // It was removed meanwhile, and its mark before it.
-            if try files.stat(SnapshotDirectory.manifest(manifest.name)) == nil { try files.remove([mark]) }
+    package func mark(_ manifests: [SnapshotManifest], as owner: String) async throws(BackupError) {
+        let (files, path) = (self.directory.files, self.directory.path)
+        for start in stride(from: 0, to: manifests.count, by: Self.marksAtOnce) {
+            let names = manifests[start...].prefix(Self.marksAtOnce).map(\.name)
+            try await self.threads.store.run { () throws(BackupError) in
+                _ = try ConcurrentReads.map(names, in: path) { name throws(BackupError) in
+                    let mark = SnapshotDirectory.owner(name)
+                    try files.put(mark, Array(owner.utf8), if: .always)
+                    // It was removed meanwhile, and its mark before it.
+                    if try files.stat(SnapshotDirectory.manifest(name)) == nil { try files.remove([mark]) }
+                }
+            }
         }
     }
 

@@ -171,9 +171,10 @@ extension SnapshotStore {
         guard try await self.conflict(of: owner, among: all, claiming: false) == nil else { return }
         let store = self.fenced(for: owner.boundWriter)
         // An earlier attempt may have marked some.
-        for snapshot in all where snapshot.labels.uid != owner.key && (owner.took(snapshot) || owner.mayTake(snapshot)) {
-            try await store.mark(snapshot, as: owner.key)
-        }
+        let own = all.filter { $0.labels.uid != owner.key && (owner.took($0) || owner.mayTake($0)) }
+        try await store.mark(Array(own.dropLast()), as: owner.key)
+        // The mark of the newest one tells the next cluster that this one was deleted, so it is written last.
+        if let newest = own.last { try await store.mark(newest, as: owner.key) }
         try await store.forget(owner.uid)
     }
 }

@@ -22,8 +22,9 @@ package protocol SnapshotStore: SnapshotReader {
     func verify(
         _ manifest: SnapshotManifest, progress: @escaping @Sendable (_ done: Int64, _ total: Int64) -> Void
     ) async throws(BackupError)
-    /// Marks a snapshot as a cluster's, durably, in place of the mark that it has; see ``SnapshotOwner``.
-    func mark(_ manifest: SnapshotManifest, as owner: String) async throws(BackupError)
+    /// Marks snapshots as a cluster's, durably, in place of the marks that they have; see ``SnapshotOwner``. After a failure,
+    /// any of them may be marked.
+    func mark(_ manifests: [SnapshotManifest], as owner: String) async throws(BackupError)
     /// Removes snapshots one after the other, in the order given, of each the manifest first. Refuses the last good one. What
     /// was removed before a failure stays removed.
     func remove(_ manifests: [SnapshotManifest]) async throws(BackupError)
@@ -47,6 +48,10 @@ extension SnapshotStore {
 
     package func begin(_ name: String) async throws(BackupError) -> any SnapshotWriter {
         try await self.begin(name, streaming: nil)
+    }
+
+    package func mark(_ manifest: SnapshotManifest, as owner: String) async throws(BackupError) {
+        try await self.mark([manifest], as: owner)
     }
 
     package func remove(_ manifest: SnapshotManifest) async throws(BackupError) { try await self.remove([manifest]) }

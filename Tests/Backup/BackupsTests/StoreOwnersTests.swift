@@ -1,4 +1,7 @@
+import Dispatch
+import FakeBackupStore
 import Platform
+import Synchronization
 import Testing
 
 @testable import Backups
@@ -272,5 +275,39 @@ struct StoreOwnersTests {
         #expect(try await self.conflict(Self.owner("u1")) == .laterTerm(7))
         #expect(try await self.conflict(next) == nil)
         #expect(try StoreOwners(reading: files)["u1"]?.term == 7)
+    }
+
+    @Test("A bucket's snapshots are released several at a time, and then the newest one and the store")
+    func concurrentRelease() async throws {
+        let files = MemoryFiles(uri: "s3://release")
+        let store = FileSnapshotStore.of(files)
+        var owner = SnapshotOwner(uid: "u1", key: "default/orders", clusterID: "cdf818194e3a8c32")
+        owner.claimsStore = true
+        for number in 0..<10 as Range<UInt8> {
+            let manifest = try await store.receive("s\(number)", Feed(revision: number), at: Int64(number))
+            try await store.mark(manifest, as: "u1")
+        }
+        _ = try await store.tend(owner)
+
+        let started = DispatchSemaphore(value: 0)
+        let overlaps = Atomic(0)
+        files.fail { operation, name in
+            guard operation == .put else { return nil }
+            if name == ".s1.owner" { started.signal() }
+            if name == ".s0.owner", started.wait(timeout: .now() + 20) == .success { overlaps.add(1, ordering: .relaxed) }
+            return name == ".s5.owner" ? .refusal(.unavailable) : nil
+        }
+        await #expect(throws: BackupError.self) { [owner] in try await store.release(owner) }
+        let overlapCount = overlaps.load(ordering: .relaxed)
+        #expect(overlapCount == 1)
+        let newest = try await store.list().snapshots.last
+        #expect(newest?.labels.uid == "u1")
+        #expect(try StoreOwners(reading: files)["u1"] != nil)
+
+        files.fail(nil)
+        try await store.release(owner)
+        let marks = try await store.list().snapshots.map(\.labels.uid)
+        #expect(marks == Array(repeating: "default/orders", count: 10))
+        #expect(try StoreOwners(reading: files)["u1"] == nil)
     }
 }

@@ -52,7 +52,7 @@ private struct UnavailableSnapshotStore: SnapshotStore {
     func verify(
         _ manifest: SnapshotManifest, progress: @escaping @Sendable (_ done: Int64, _ total: Int64) -> Void
     ) async throws(BackupError) { throw self.error }
-    func mark(_ manifest: SnapshotManifest, as owner: String) async throws(BackupError) { throw self.error }
+    func mark(_ manifests: [SnapshotManifest], as owner: String) async throws(BackupError) { throw self.error }
     func remove(_ manifests: [SnapshotManifest]) async throws(BackupError) { throw self.error }
     func conflict(
         of owner: SnapshotOwner, among snapshots: [SnapshotManifest], claiming: Bool

@@ -3,6 +3,7 @@ internal import Platform
 internal import Synchronization
 
 /// Reads many small files of a backup store. In a bucket each takes a round trip, so several are read at a time.
+/// It also suits small writes that do not depend on each other.
 package enum ConcurrentReads {
     /// How many are read at a time. The HTTP client keeps enough connections to one host for this and for uploads.
     private static let maxConcurrency = 16
