@@ -101,6 +101,9 @@ struct EncodedBackupTests {
             for start in stride(from: 0, to: file.count, by: 9001) { try scanner.scan(Array(file[start...].prefix(9001))) }
             return try scanner.finish()
         }
+        // Unlike the rows of keys, these are kept whole, so the outline of their leaf is longer than a page.
+        for role in ["a", "b"] { try backend.put(Array(role.utf8), [UInt8](repeating: 7, count: 5000), in: .authRoles) }
+        try backend.commit()
         var image = try disk.contents(of: "/db")
         let expected = try SnapshotInspector.inspect("/db", disk)
         #expect(try scan(image + SHA256.hash(image)) == expected && expected.rows > 20, "seed \(seed)")

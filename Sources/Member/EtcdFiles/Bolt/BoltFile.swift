@@ -130,10 +130,8 @@ package final class BoltFile {
             throw self.error(at: referrer, "page \(id) is referred to, but there are only \(self.meta.highWaterMark) pages")
         }
         let offset = Int64(id) * Int64(self.meta.pageSize)
-        let first = try self.exactly(self.meta.pageSize, at: offset)
-        let header = PageHeader(first[...])
+        let header = PageHeader(try self.exactly(PageHeader.size, at: offset)[...])
         guard header.id == id else { throw self.error(at: offset, "page \(id) calls itself page \(header.id)") }
-        if header.overflow == 0 { return (first, offset) }
         guard UInt64(header.overflow) < self.meta.highWaterMark - id else {
             throw self.error(at: offset + 12, "page \(id) claims \(header.overflow) further pages, past the end of the file")
         }
@@ -141,7 +139,7 @@ package final class BoltFile {
         guard count <= Self.maximumPageBytes else {
             throw self.error(at: offset + 12, "page \(id) has \(count) bytes, more than \(Self.maximumPageBytes)")
         }
-        return (first + (try self.exactly(count - first.count, at: offset + Int64(first.count))), offset)
+        return (try self.exactly(count, at: offset), offset)
     }
 
     func exactly(_ count: Int, at offset: Int64) throws(BoltError) -> [UInt8] {

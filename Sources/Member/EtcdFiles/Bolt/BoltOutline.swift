@@ -114,7 +114,7 @@ package final class BoltOutline: DiskFile {
 
     package func size() -> Int64 { self.state.withLock { $0.size } }
 
-    /// What was not kept reads as zeros.
+    /// What was not kept reads as zeros. A page and its overflow can be read only from their beginning.
     package func read(at offset: Int64, count: Int) throws(DiskError) -> [UInt8] {
         try self.state.withLock { state throws(DiskError) in
             let count = Int(max(0, min(Int64(count), state.size - offset)))
