@@ -96,6 +96,10 @@ package final class BoltBackend: Backend {
 
     package func yieldMemory() { self.database.yieldMemory() }
 
+    /// See ``BoltDatabase/freePageSearch``.
+    package var freePageSearch: FreePageSearch? { self.database.freePageSearch }
+    package func add(_ found: FreePageSearch.Found) { self.database.add(found) }
+
     /// See ``BoltDatabase/beginSync()``.
     package func beginSync() -> BoltSync? { self.database.beginSync() }
     package func endSync() { self.database.endSync() }

@@ -24,11 +24,13 @@ final class CoreCluster {
         /// The writes that a slow WAL is working on, and the step in which they are durable.
         private var syncing: (writes: [LogWrite], until: Int)?
         fileprivate var sync: DatabaseSync?
+        fileprivate var recovery: FreePageRecovery?
+        var isRecoveryStalled = false
 
         /// Whom it knows itself to be connected with.
         fileprivate var heard: Set<Int> = []
 
-        fileprivate let configuration: MemberConfiguration
+        var configuration: MemberConfiguration
 
         init(
             _ configuration: MemberConfiguration, _ disk: SimulatedDisk, seed: UInt64, uptime: Duration = .zero
@@ -52,6 +54,7 @@ final class CoreCluster {
                 if let event = self.core.logWriter.write(syncing.writes) { events.append(event) }
             }
             if !self.isDatabaseStalled, let sync = self.sync.take() { events.append(sync.run()) }
+            if !self.isRecoveryStalled, let recovery = self.recovery.take() { events.append(recovery.run()) }
             return events
         }
 
@@ -262,6 +265,7 @@ final class CoreCluster {
             send: { self.sent += $0.map { (self.uptime + Self.heartbeat * self.delay, number, $0) } },
             write: { machine.writes.append($0) })
         machine.sync = effects.databaseSync ?? machine.sync
+        machine.recovery = effects.freePageRecovery ?? machine.recovery
         effects.indexCache?.run()
         self.mostAnswersInTurn = max(self.mostAnswersInTurn, effects.answers.count)
         for (call, response) in effects.answers { self.answers[call] = response.decoded }

@@ -76,6 +76,50 @@ struct IndexCacheTests {
         #expect(try Self.restart(cluster) == 99)
     }
 
+    /// The same after a crash, with a database that is mostly free pages, and larger than its quota.
+    private static func crashedWithFreePages() throws -> CoreCluster {
+        let cluster = try Self.saved()
+        let value = [UInt8](repeating: 7, count: 100_000)
+        for _ in 0..<20 { try Self.ask(cluster, .put(PutRequest(key: [1], value: value))) }
+        try cluster.commit(0)
+        try Self.ask(cluster, .compact(CompactionRequest(revision: 222, physical: true)))
+        #expect(try cluster.run { cluster.machines[0].core.files.backend.indexStamp?.revision == 222 })
+        cluster.machines[0].configuration.quotaBytes = 1_000_000
+        #expect(try Self.restart(cluster) == 0)
+        return cluster
+    }
+
+    @Test("After a crash it serves before it knows its free pages, and raises no alarm for them")
+    func freePages() throws {
+        let cluster = try Self.crashedWithFreePages()
+        let machine = cluster.machines[0]
+        machine.isRecoveryStalled = true
+        #expect(try cluster.run { cluster.leader != nil })
+        try Self.ask(cluster, .deleteRange(DeleteRangeRequest(key: Array("key-1".utf8))))
+        #expect(machine.core.files.inUseBytes > 2_000_000)
+        let call = cluster.call(0, Self.put("new"))
+        for _ in 0..<5 { try cluster.step() }
+        #expect(cluster.answers[call] == nil)
+        machine.isRecoveryStalled = false
+        #expect(try cluster.run { cluster.answers[call] != nil })
+        _ = try #require(cluster.answers[call]).get()
+        #expect(machine.core.files.inUseBytes < 500_000)
+        #expect(machine.core.store.alarms.isEmpty)
+    }
+
+    @Test("If the search for free pages finds damage, it stops, and refuses the next start")
+    func damagedPage() throws {
+        let cluster = try Self.crashedWithFreePages()
+        let file = try cluster.machines[0].disk.open("/m0/member/snap/db", .readWrite)
+        var cursor = try #require(try BoltFile(file).root.bucket("key")).cursor()
+        let first = try #require(try cursor.next())
+        try file.write([255, 255], at: first.offset / 4096 * 4096)
+        try file.sync()
+        #expect(#expect(throws: MemberError.self) { try cluster.run { false } }?.code == .corrupt)
+        try cluster.machines[0].disk.syncDirectory("/m0/member")
+        #expect(#expect(throws: MemberError.self) { try cluster.restart(0) }?.code == .corrupt)
+    }
+
     @Test("It outlasts a defragmentation")
     func defragmentation() throws {
         let cluster = try Self.saved()

@@ -1,13 +1,14 @@
 package import Platform
 
-/// A file that was found sound, locked, with its free pages known.
+/// A file that was found sound, and is locked.
 struct OpenedFile {
     var file: any DiskFile
     var meta: BoltMeta
     var stamp: UInt64
     var mapping: DiskMapping
     var fileBytes: Int64
-    var free: Freelist
+    /// Nil if they are yet to be searched for.
+    var free: Freelist?
 }
 
 extension BoltDatabase {
@@ -22,7 +23,10 @@ extension BoltDatabase {
         precondition(BoltMeta.pageSizes.contains(options.pageSize), "a page size is a power of two from 1 KiB to 16 MiB")
         if try Self.isMissing(path, disk) { try Self.make(path, disk: disk, pageSize: options.pageSize) }
         let file = try onDisk(path) { () throws(DiskError) in try disk.open(path, .readWrite) }
-        return BoltDatabase(try OpenedFile(file, path: path), path: path, disk: disk, options: options)
+        let opened = try OpenedFile(file, path: path, defersSearch: options.defersFreePageSearch)
+        let database = BoltDatabase(opened, path: path, disk: disk, options: options)
+        if opened.free == nil { database.freePageSearch = FreePageSearch(try database.snapshot()) }
+        return database
     }
 
     private static func isMissing(_ path: String, _ disk: any Disk) throws(BoltError) -> Bool {
@@ -64,7 +68,7 @@ extension BoltDatabase {
 
 extension OpenedFile {
     /// Locks a file and finds out what is free in it.
-    init(_ file: any DiskFile, path: String) throws(BoltError) {
+    init(_ file: any DiskFile, path: String, defersSearch: Bool) throws(BoltError) {
         guard try onDisk(path, { () throws(DiskError) in try file.tryFlock() }) else { throw BoltError.inUse(path) }
         let size = try onDisk(path) { () throws(DiskError) in try file.size() }
         let meta = try BoltFile.findMeta(file, size: size).meta
@@ -81,7 +85,7 @@ extension OpenedFile {
         self.stamp = try meta.stamp(in: file)
         self.mapping = mapping
         self.fileBytes = size
-        self.free = try source.free(meta)
+        self.free = defersSearch && meta.freelist == nil ? nil : try source.free(meta)
     }
 }
 

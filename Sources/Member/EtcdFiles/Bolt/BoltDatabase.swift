@@ -25,6 +25,8 @@ package final class BoltDatabase {
         package var syncsCommits = true
         /// Whether a commit only writes its pages. It is then visible at once, and durable after the next ``BoltSync``.
         package var defersSyncs = false
+        /// Whether the walk that finds the free pages is left to ``BoltDatabase/freePageSearch``.
+        package var defersFreePageSearch = false
 
         package init(pageSize: Int = 4096, syncFreelist: Bool = false, fillPercent: Double = 0.5) {
             self.pageSize = pageSize
@@ -51,6 +53,9 @@ package final class BoltDatabase {
     /// Bytes of the file.
     private var fileBytes: Int64
     private var pages: PageBook
+    /// What the owner must run, and pass to ``add(_:)``. Until then the pages that were free at the opening count as in use, and
+    /// commits lengthen the file instead.
+    package internal(set) var freePageSearch: FreePageSearch?
     private var readers = ReaderTable()
     /// The last transaction that is durable. The pages that it uses are not reused, because a crash returns to it.
     private var durableID: UInt64
@@ -71,7 +76,7 @@ package final class BoltDatabase {
         self.durableID = opened.meta.transactionID
         self.mapping = opened.mapping
         self.fileBytes = opened.fileBytes
-        self.pages = PageBook(free: opened.free)
+        self.pages = PageBook(free: opened.free ?? Freelist(pages: []))
     }
 
     /// Bytes of all pages ever allocated: etcd's `dbSize`. The file may be longer, by what it grows ahead of use.
@@ -156,6 +161,14 @@ package final class BoltDatabase {
     /// Pages that hold nothing, or nothing but what readers still see.
     var unusedPages: Int { self.pages.unusedCount }
     var unusedPageIDs: [UInt64] { self.pages.unused }
+
+    /// Ends the search for free pages. The result of a search in another file is ignored.
+    package func add(_ found: FreePageSearch.Found) {
+        guard found.search === self.freePageSearch else { return }
+        self.freePageSearch = nil
+        self.pages.free.formUnion(found.pages)
+        self.releasePages()
+    }
 
     private func releasePages() {
         self.pages.release(self.readers, through: planted(.reusesUnsyncedPages) ? .max : self.durableID)
@@ -270,6 +283,7 @@ package final class BoltDatabase {
         self.mapping = copy.mapping
         self.fileBytes = copy.fileBytes
         self.pages = copy.pages
+        self.freePageSearch = nil
         self.readers = copy.readers
         copy.isClosed = true
         try onDisk(self.path) { () throws(DiskError) in try old.close() }

@@ -150,7 +150,10 @@ package final class BoltWriteTransaction {
         if let freelist = meta.freelist { self.freed.append(try self.source.run(ofFreelist: freelist)) }
         try self.checkFreed()
         meta.freelist = nil
-        if self.database.options.syncFreelist || self.savesFreelist { meta.freelist = try self.placeFreelist() }
+        // A page that a saved list lacks would never be used again.
+        if self.database.options.syncFreelist || self.savesFreelist, self.database.freePageSearch == nil {
+            meta.freelist = try self.placeFreelist()
+        }
         meta.highWaterMark = self.highWaterMark
         try self.database.write(self, meta)
     }

@@ -10,6 +10,28 @@ extension PageSource {
     }
 }
 
+/// Finds the free pages of a database that is already in use; see ``BoltDatabase/Options/defersFreePageSearch``.
+///
+/// It reads the state in which the database was opened. Until it has ended, no page of that state is reused.
+package final class FreePageSearch: Sendable {
+    /// For ``BoltDatabase/add(_:)``.
+    package struct Found: Sendable {
+        let search: FreePageSearch
+        let pages: Freelist
+    }
+
+    private let snapshot: BoltReadTransaction
+
+    init(_ snapshot: BoltReadTransaction) { self.snapshot = snapshot }
+
+    /// Runs once, on any thread, and blocks.
+    /// - Throws: If a page is damaged. The database must then not be written to any more.
+    package func run() throws(BoltError) -> Found {
+        defer { self.snapshot.close() }
+        return Found(search: self, pages: try self.snapshot.source.free(self.snapshot.meta))
+    }
+}
+
 /// Goes over all pages in use, each once, in no order.
 private struct FreePageWalk {
     private let source: PageSource

@@ -54,6 +54,14 @@ struct Freelist: Sendable {
         }
     }
 
+    mutating func formUnion(_ other: Freelist) {
+        self.words += repeatElement(0, count: max(0, other.words.count - self.words.count))
+        for (index, word) in other.words.enumerated() { self.words[index] |= word }
+        self.count = self.words.reduce(0) { $0 + $1.nonzeroBitCount }
+        self.longestRuns = []
+        self.addBlocks()
+    }
+
     /// Takes the first run of that many pages.
     mutating func allocate(_ count: Int) -> UInt64? {
         guard count <= self.count else { return nil }

@@ -48,7 +48,7 @@ enum MemberMessage: Sendable {
     case hashes(KeyHashes, isSettled: Bool)
     /// What came of a step of a defragmentation.
     case defragmented(Result<BoltCopy, StoreError>)
-    /// The result of WAL writes, or of a database sync.
+    /// The result of WAL writes, of a database sync, or of the search for free pages.
     case disk(MemberCore.Event)
     /// Something that the log may tell of.
     case noted(MemberEventLog.Event)

@@ -133,8 +133,9 @@ package final class MemberServer: Sendable {
                     let now = clock.now()
                     // Milliseconds leave room for 256,000 requests a second before a later run's ids could meet them.
                     let milliseconds = UInt64(clamping: now.nanoseconds / 1_000_000)
-                    let circumstances = MemberParts.Circumstances(
+                    var circumstances = MemberParts.Circumstances(
                         seed: .random(in: 0 ... .max), firstRequestID: milliseconds << 8, uptime: clock.uptime())
+                    circumstances.freeBytes = freeBytes(at: configuration.dataDirectory)
                     let parts = try MemberParts.open(configuration, joining: joined, disk: disk, circumstances)
                     let remarks = parts.remarks
                     var core = MemberCore(parts, configuration, uptime: clock.uptime())

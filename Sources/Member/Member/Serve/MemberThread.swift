@@ -128,6 +128,9 @@ struct MemberThread: ~Copyable {
             write: disk.write)
         if let sync = effects.databaseSync { disk.run(sync) }
         if let index = effects.indexCache { disk.save(index) }
+        if let recovery = effects.freePageRecovery {
+            startThread(named: "free-pages") { [mailbox] in mailbox.send(.disk(recovery.run())) }
+        }
         self.eventLogger.write(self.core, effects, uptime)
         self.leader.show(self.core.leader != 0)
         self.users.show(self.core.isAuthEnabled)

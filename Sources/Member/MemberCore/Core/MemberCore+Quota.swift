@@ -17,7 +17,8 @@ struct QuotaCheck {
 /// The alarm stops writes on all members, so it must not follow from one member's history. A member that joins or catches up
 /// replays writes that the cluster has compacted since, but not the defragmentations, which are not in the log. Therefore:
 /// - only pages in use count, not the size of the file;
-/// - before it raises the alarm, a member catches up with the leader, finishes its compactions, and syncs its database.
+/// - before it raises the alarm, a member catches up with the leader, finishes its compactions and any ``FreePageRecovery``,
+///   and syncs its database.
 ///
 /// A compaction can still leave pages half empty that a defragmentation would pack. That matters only if a full database's whole
 /// history is still in the leader's log, which keeps about 100 MB; otherwise the member is sent the leader's database.
@@ -42,7 +43,7 @@ extension MemberCore {
     /// Continues the checks for which the member has caught up. The next turn proposes the writes or the alarm.
     mutating func continueQuotaChecks() throws(MemberError) {
         guard !self.quotaChecks.isEmpty else { return }
-        if !self.store.isCompacting, self.quotaChecks.last?.sync == nil {
+        if !self.store.isCompacting, self.files.knowsFreePages, self.quotaChecks.last?.sync == nil {
             let sync = try self.files.commit(self.store, uptime: self.uptime)
             for index in self.quotaChecks.indices where self.quotaChecks[index].sync == nil {
                 self.quotaChecks[index].sync = sync

@@ -58,6 +58,7 @@ extension MemberCore {
         case .defragmented(let result): self.defragmentationResult = result.map { $0 }
         case .logWritten(let number): self.files.log.durableNumber = max(self.files.log.durableNumber, number)
         case .databaseSynced: self.hasSynced = true
+        case .freePagesFound(let found): self.files.backend.add(found)
         case .diskFailed(let error): self.failure = error
         }
     }

@@ -47,7 +47,9 @@ package struct MemberCore: ~Copyable {
         case logWritten(through: UInt64)
         /// The running ``DatabaseSync`` has succeeded.
         case databaseSynced
-        /// A WAL write or a database sync has failed. The member must stop.
+        /// The ``FreePageRecovery`` has succeeded.
+        case freePagesFound(FreePageSearch.Found)
+        /// A WAL write, a database sync or that recovery has failed. The member must stop.
         case diskFailed(MemberError)
     }
 
@@ -75,6 +77,8 @@ package struct MemberCore: ~Copyable {
         package var databaseSync: DatabaseSync?
         /// To be run on another thread, which must have finished when the member is closed.
         package var indexCache: IndexCacheWrite?
+        /// To be run on another thread, whose result is an event.
+        package var freePageRecovery: FreePageRecovery?
         /// To be asked of the leader.
         package var forwards: [Forward] = []
         /// Who is in the cluster, or where, or what the cluster's version is, has changed.
@@ -505,6 +509,7 @@ package struct MemberCore: ~Copyable {
         }
         try self.migrateStorage()
         if !defersCommit { self.effects.indexCache = try self.stampIndexIfDue(uptime: self.uptime) }
+        self.effects.freePageRecovery = self.files.freePageRecovery.take()
         self.effects.databaseSync = self.files.beginSyncIfDue(uptime: self.uptime)
         if self.effects.databaseSync != nil {
             self.storage.trim(applied: self.store.appliedIndex, self.raft.status, self.configuration)

@@ -31,6 +31,8 @@ final class MemberFiles {
     /// The snapshot that waits for the next sync.
     private var nextSnapshot: RaftSnapshot?
     private var indexSchedule: IndexCacheSchedule
+    /// Until it is handed out.
+    var freePageRecovery: FreePageRecovery?
     /// The indexes of the databases that leaders have sent, until they are installed or removed.
     private var receivedDatabases: [UInt64] = []
 
@@ -55,10 +57,13 @@ final class MemberFiles {
         self.lastSnapshot = lastSnapshot
         self.committedAt = uptime
         self.indexSchedule = IndexCacheSchedule(configuration)
+        self.freePageRecovery = backend.freePageSearch.map { FreePageRecovery(search: $0, indexCache: place.indexCache) }
     }
 
     var sizeBytes: Int64 { self.backend.sizeBytes }
     var inUseBytes: Int64 { self.backend.inUseBytes }
+    /// False during a ``FreePageRecovery``.
+    var knowsFreePages: Bool { self.backend.freePageSearch == nil }
 
     // MARK: Database
 
@@ -97,7 +102,7 @@ final class MemberFiles {
 
     /// Whether a compaction may change more pages. They are committed when the running sync has ended, so a compaction proceeds
     /// at the pace of the disk: a sync of the WAL can wait for all that the database has not synced.
-    var hasRoomForCompaction: Bool { self.backend.rewrittenBytes < Self.commitBytes }
+    var hasRoomForCompaction: Bool { self.backend.rewrittenBytes < Self.commitBytes && self.knowsFreePages }
 
     /// - Parameter uptime: Nil when the member stops.
     func isIndexCacheDue(_ store: borrowing Store, uptime: Duration?) -> Bool {

@@ -100,7 +100,7 @@ extension MemberParts {
     ) throws(MemberError) -> MemberParts {
         var (summary, identity) = try self.readLog(place)
         try place.makeDirectories()
-        var backend = try place.openDatabase()
+        var backend = try place.openDatabase(defersSearch: FreePageRecovery.applies(to: place, circumstances.freeBytes))
         var store = try self.store(backend, identity, configuration, circumstances.uptime, place.loadIndexCache(for: backend))
         if let index = try self.interruptedInstallation(summary, applied: store.appliedIndex, place) {
             backend = try place.installReceived(index, instead: backend)

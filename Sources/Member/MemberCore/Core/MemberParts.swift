@@ -22,6 +22,8 @@ package struct MemberParts: ~Copyable {
         /// A date, or whatever else is above that of any earlier run: request ids begin there.
         package var firstRequestID: UInt64
         package var uptime: Duration
+        /// What the data directory's disk has left, in bytes; nil if that is not known.
+        package var freeBytes: Int64?
 
         package init(seed: UInt64, firstRequestID: UInt64, uptime: Duration) {
             self.seed = seed
@@ -131,9 +133,10 @@ package struct MemberDirectory {
         return index
     }
 
-    private static func open(_ path: String, _ disk: any Disk) throws(MemberError) -> BoltDatabase {
+    private static func open(_ path: String, _ disk: any Disk, defersSearch: Bool = false) throws(MemberError) -> BoltDatabase {
         var options = BoltDatabase.Options()
         options.defersSyncs = true
+        options.defersFreePageSearch = defersSearch
         do throws(BoltError) { return try BoltDatabase.open(path, disk: disk, options: options) } catch {
             throw MemberError(error.cause == nil ? .corrupt : .disk, error.description)
         }
@@ -150,8 +153,9 @@ package struct MemberDirectory {
         return image
     }
 
-    func openDatabase() throws(MemberError) -> BoltBackend {
-        let database = try Self.open(self.database, self.disk)
+    /// - Parameter defersSearch: See ``FreePageRecovery``.
+    func openDatabase(defersSearch: Bool = false) throws(MemberError) -> BoltBackend {
+        let database = try Self.open(self.database, self.disk, defersSearch: defersSearch)
         do throws(StoreError) { return try BoltBackend(database) } catch { throw MemberError(.corrupt, error.message) }
     }
 }

@@ -2,7 +2,7 @@ internal import EtcdWire
 internal import MemberCore
 internal import Platform
 
-/// The threads that write a simulated member's WAL, sync its database and save its key index.
+/// The threads that write a simulated member's WAL, sync its database, save its key index and find its free pages.
 ///
 /// A job is carried out some time after it was handed out, and the member gets its result some time after that. The threads
 /// overtake each other, and a crash can come between any two stages.
@@ -47,6 +47,8 @@ struct SimulatedDiskThreads {
     private var log = Thread<LogWrite>()
     private var database = Thread<DatabaseSync>()
     private var index = Thread<IndexCacheWrite>()
+    /// A member that stops does not wait for this one.
+    private var recovery = Thread<FreePageRecovery>()
     private var random: SeededRandom
     /// The longest ordinary delay of each stage, in milliseconds.
     private let maximumDelay: (log: Int, database: Int)
@@ -61,7 +63,7 @@ struct SimulatedDiskThreads {
         self.maximumDelay = maximumDelay
     }
 
-    var isIdle: Bool { self.log.isIdle && self.database.isIdle && self.index.isIdle }
+    var isIdle: Bool { self.log.isIdle && self.database.isIdle && self.index.isIdle && self.recovery.isIdle }
 
     /// Whether a job has failed, and the member does not know yet.
     var hasFailure: Bool {
@@ -71,6 +73,7 @@ struct SimulatedDiskThreads {
     mutating func add(_ write: LogWrite) { self.log.waiting.append(write) }
     mutating func add(_ sync: DatabaseSync) { self.database.waiting.append(sync) }
     mutating func add(_ write: IndexCacheWrite) { self.index.waiting.append(write) }
+    mutating func add(_ recovery: FreePageRecovery) { self.recovery.waiting.append(recovery) }
 
     mutating func stallLog(until end: Duration) { self.log.stalledUntil = end }
     mutating func stallDatabase(until end: Duration) { self.database.stalledUntil = end }
@@ -93,6 +96,7 @@ struct SimulatedDiskThreads {
         return self.log.advance(to: now, delay: { delay(limits.log) }, syncTime: logSyncTime, writer.write)
             + self.database.advance(
                 to: now, delay: { delay(limits.database) }, syncTime: { _ in syncTime }, { Self.run($0[0], on: path, disk) })
+            + self.recovery.advance(to: now, delay: { delay(3000) }, syncTime: { _ in .zero }, { $0[0].run() })
     }
 
     /// Lets each thread do the first few disk operations of its jobs, as it has if a crash comes in the middle of them. The crash

@@ -207,6 +207,7 @@ final class SimulatedMember {
             write: { self.diskThreads?.add($0) })
         if let sync = effects.databaseSync { self.diskThreads?.add(sync) }
         if let write = effects.indexCache { self.diskThreads?.add(write) }
+        if let recovery = effects.freePageRecovery { self.diskThreads?.add(recovery) }
         if let step = effects.defragmentation { self.defragmentation = (step, now + .milliseconds(100)) }
         return effects
     }
