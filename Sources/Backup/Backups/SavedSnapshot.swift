@@ -1,4 +1,5 @@
 internal import Codecs
+internal import Dispatch
 package import Platform
 
 /// A snapshot file as etcd's clients save it: the database image, and then the 32 bytes of its SHA-256.
@@ -51,21 +52,24 @@ package struct TrailingHash: Sendable {
     package init(
         copying path: String, to copy: any DiskFile, _ disk: any Disk, progress: (_ done: Int64, _ total: Int64) -> Void
     ) throws(DiskError) {
-        var hash = TrailingHash()
+        let hasher = HashingThread()
+        var count: Int64 = 0
         let append: DecodingDisk.Sink = { bytes throws(DiskError) in
-            try copy.write(bytes, at: hash.count)
-            hash.update(bytes)
+            hasher.add(bytes)
+            try copy.write(bytes, at: count)
+            count += Int64(bytes.count)
         }
         if let decoder = disk as? DecodingDisk, try decoder.stream(path, to: append) {
-            progress(hash.count, hash.count)
+            progress(count, count)
         } else {
-            try disk.forEachChunk(of: path, upTo: nil) { bytes, size throws(DiskError) in
+            // The copy is what will be read next, so the source must not displace it from the page cache.
+            try disk.forEachChunk(of: path, upTo: nil, evicts: true) { bytes, size throws(DiskError) in
                 try append(bytes)
-                progress(hash.count, size)
+                progress(count, size)
             }
         }
-        try copy.truncate(to: SavedSnapshot.imageSize(ofFile: hash.count) ?? 0)
-        self = hash
+        try copy.truncate(to: SavedSnapshot.imageSize(ofFile: count) ?? 0)
+        self = hasher.finish()
     }
 
     mutating func update(_ bytes: [UInt8]) {
@@ -92,6 +96,43 @@ package struct TrailingHash: Sendable {
     package func check(_ path: String) throws(BackupError) -> String {
         if let damage = self.damage { throw BackupError(.damaged, "\(path): at byte \(damage.offset): \(damage.reason)") }
         return hexadecimal(self.tail)
+    }
+}
+
+/// Hashes on another core while the caller reads and writes.
+private final class HashingThread {
+    private let chunks = Mailbox<[UInt8]>()
+    private let result = Mailbox<TrailingHash>()
+    /// Signalled for each chunk that is done.
+    private let done = DispatchSemaphore(value: 0)
+    private var count = 0
+
+    init() {
+        startThread(named: "hash") { [chunks, result, done] in
+            var hash = TrailingHash()
+            while let batch = chunks.receive() {
+                for bytes in batch {
+                    hash.update(bytes)
+                    done.signal()
+                }
+            }
+            result.send(hash)
+        }
+    }
+
+    deinit { self.chunks.close() }
+
+    /// Blocks while eight chunks are waiting.
+    func add(_ bytes: [UInt8]) {
+        if self.count >= 8 { self.done.wait() }
+        self.count += 1
+        self.chunks.send(bytes)
+    }
+
+    func finish() -> TrailingHash {
+        self.chunks.close()
+        guard let hash = self.result.receive()?.first else { preconditionFailure("the thread sends its result") }
+        return hash
     }
 }
 

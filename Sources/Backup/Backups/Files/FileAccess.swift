@@ -34,8 +34,10 @@ extension Disk {
     }
 
     /// Reads a file, or its first `size` bytes, one MiB at a time.
+    /// - Parameter evicts: Whether to drop what was read from the page cache.
     package func forEachChunk(
-        of path: String, upTo size: Int64?, _ body: (_ bytes: [UInt8], _ total: Int64) throws(DiskError) -> Void
+        of path: String, upTo size: Int64?, evicts: Bool = false,
+        _ body: (_ bytes: [UInt8], _ total: Int64) throws(DiskError) -> Void
     ) throws(DiskError) {
         let file = try self.open(path, .read)
         defer { try? file.close() }
@@ -48,6 +50,7 @@ extension Disk {
             }
             try body(bytes, end)
             offset += Int64(bytes.count)
+            if evicts, offset % (16 << 20) == 0 { (file as? any CachedFile)?.evict((offset - 16 << 20)..<offset) }
         }
     }
 }

@@ -292,13 +292,14 @@ struct StateBuilder {
             self.report.term = database.term
         } else {
             let facts: DatabaseFacts
-            if !isPlaced, self.isResult(database, base) {
+            let isResult = !isPlaced && self.isResult(database, base)
+            if isResult, DenseCopy.seemsWorthwhile(for: database.file, on: self.part.disk) {
                 var file = database.file
                 file.hasHash = self.needsHashCheck(database)
                 facts = try self.check(file, needsTotals: true)
                 self.uncopied = database.file
             } else {
-                if !isPlaced { try self.copy(database) }
+                if !isPlaced { try self.copy(database, isKept: isResult) }
                 facts = try self.part.writer.readCopy(of: database.file) { copy throws(RecoveryError) in
                     try self.check(copy, needsTotals: !base.replays)
                 }
@@ -325,14 +326,17 @@ struct StateBuilder {
     }
 
     /// Copies a database, and checks its hash.
-    private mutating func copy(_ database: DatabaseSummary) throws(RecoveryError) {
+    /// - Parameter isKept: Whether the copy is likely to be published, so that the disk should begin to write it.
+    private mutating func copy(_ database: DatabaseSummary, isKept: Bool) throws(RecoveryError) {
         let (file, part) = (database.file, self.part)
         if !part.input.skipsHashCheck, !file.hasHash, self.evidence.sources[database.source].kind == .database {
             self.report.notes.append("\(file.path) has no hash; its pages and rows were checked")
         }
         guard self.needsHashCheck(database) else { return try part.writer.copy(file, progress: part.progress) }
-        let hash = try RecoveryError.onDisk { () throws(DiskError) in
-            try part.writer.copy(snapshot: file.path, progress: part.progress)
+        let hash = try WriteBack.run(part.writer.database, part.disk) { didWrite throws(RecoveryError) in
+            try RecoveryError.onDisk { () throws(DiskError) in
+                try part.writer.copy(snapshot: file.path, progress: part.progress) { if isKept { didWrite($0) } }
+            }
         }
         guard let damage = hash.damage else { return }
         // The pages may show where the damage is.

@@ -1,8 +1,6 @@
 internal import Backups
-internal import Dispatch
 internal import EtcdFiles
 internal import Platform
-internal import Synchronization
 
 /// Writes a database without its free pages, and with only the last row of each live key.
 ///
@@ -23,15 +21,38 @@ struct DenseCopy {
         self.facts = facts
     }
 
+    private static func isWorthwhile(_ size: Double, of original: Int64) -> Bool { size <= Double(original) * 0.9 }
+
+    /// Estimates from a few hundred leaves whether a copy saves a tenth. If it does not, the file is better copied as it is,
+    /// which reads it once and in order. The estimate decides only how long a restore takes.
+    static func seemsWorthwhile(for source: DatabaseFile, on disk: any Disk) -> Bool {
+        // Each key that lives has one row that is its oldest, and no tombstone after that.
+        var (keys, bytes, tombstones) = (0.0, 0.0, 0.0)
+        // The check that follows reports what cannot be read.
+        try? source.read(on: disk) { database throws(BoltError) in
+            let compacted = try MetaBucket(database).finishedCompaction
+            try database.root.bucket("key")?.sample(descents: 256) { entry, count, size throws(BoltError) in
+                let row = try KeyRow(entry, of: source.path)
+                if row.revision.isTombstone {
+                    if row.revision.main > compacted { tombstones += count }
+                } else if row.version == 1 || row.revision.main <= compacted {
+                    keys += count
+                    bytes += size
+                }
+            }
+        }
+        return keys == 0 || Self.isWorthwhile(bytes * (1 - tombstones / keys), of: source.imageSize)
+    }
+
     /// Blocks. The copy is not durable yet, and is removed after an error.
     func write(to path: String, disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
         try RecoveryError.onDisk { () throws(DiskError) in try disk.deleteTree(path) }
-        let writeBack = WriteBack(path, disk)
         do throws(RecoveryError) {
-            let copied = Result { () throws(RecoveryError) in try self.copy(to: path, disk, writeBack, progress) }
-            try RecoveryError.onDisk { () throws(DiskError) in try writeBack.finish() }
+            let checksum = try WriteBack.run(path, disk) { didWrite throws(RecoveryError) in
+                try self.copy(to: path, disk, didWrite, progress)
+            }
             // A job may have replaced a user's file with a newer snapshot, or a failing disk may return other bytes.
-            guard try copied.get() == self.facts.checksum else {
+            guard checksum == self.facts.checksum else {
                 throw RecoveryError(
                     .refused, self.source.path, "this file changed while it was read; restore from a copy of it")
             }
@@ -45,7 +66,7 @@ struct DenseCopy {
     /// - Returns: Its path; nil if it saves less than a tenth, or the disk has no room for both. The source can be served as it is.
     func writeBesideSource(disk: any Disk, progress: ProgressReport?) throws(RecoveryError) -> String? {
         let size = self.facts.sizeInUse - self.deadRows.bytes
-        guard size <= self.facts.size / 10 * 9,
+        guard Self.isWorthwhile(Double(size), of: self.facts.size),
             FreeSpaceReserve.standard.shortage(writing: size, at: parentDirectory(of: self.source.path)) == nil
         else { return nil }
         let path = self.source.path + BoltCopy.suffix
@@ -57,7 +78,7 @@ struct DenseCopy {
 
     /// - Returns: The checksum of all that was read.
     private func copy(
-        to path: String, _ disk: any Disk, _ writeBack: WriteBack, _ progress: ProgressReport?
+        to path: String, _ disk: any Disk, _ didWrite: @escaping (Int64) -> Void, _ progress: ProgressReport?
     ) throws(RecoveryError) -> UInt32 {
         let (keyBucket, size) = ([Array("key".utf8)], self.source.imageSize)
         var (position, checksum): (Int64, UInt32) = (0, 0)
@@ -69,7 +90,7 @@ struct DenseCopy {
                 // An empty row holds the revision of an earlier restore.
                 return !self.deadRows.contains(position) && !entry.value.isEmpty
             } didWrite: { written in
-                writeBack.advance(to: written)
+                didWrite(written)
                 let share: Double = min(1, Double(position) / Double(max(1, self.facts.rows)))
                 let done = Int64(Double(size) * share)
                 progress?(RecoveryProgress(.copying, self.source.path, done: done, total: size))
@@ -77,37 +98,5 @@ struct DenseCopy {
         }
         progress?(RecoveryProgress(.copying, self.source.path, done: size, total: size))
         return checksum
-    }
-}
-
-/// Syncs a growing file on another thread, so that the disk writes while the copy continues, and the last sync has little to do.
-private final class WriteBack: Sendable {
-    /// Bytes that are written between two syncs, at least.
-    private static let step: Int64 = 32 << 20
-
-    private let path: String
-    private let disk: any Disk
-    private let group = DispatchGroup()
-    private let state = Mutex<(size: Int64, failure: DiskError?)>((0, nil))
-
-    init(_ path: String, _ disk: any Disk) {
-        self.path = path
-        self.disk = disk
-    }
-
-    func advance(to size: Int64) {
-        guard size - self.state.withLock({ $0.size }) >= Self.step, self.group.wait(timeout: .now()) == .success else { return }
-        self.state.withLock { $0.size = size }
-        DispatchQueue.global().async(group: self.group) {
-            do throws(DiskError) { try self.disk.syncFile(at: self.path) } catch {
-                self.state.withLock { $0.failure = $0.failure ?? error }
-            }
-        }
-    }
-
-    /// - Throws: The first failure of a sync. The kernel does not report it to a later one.
-    func finish() throws(DiskError) {
-        self.group.wait()
-        if let failure = self.state.withLock({ $0.failure }) { throw failure }
     }
 }

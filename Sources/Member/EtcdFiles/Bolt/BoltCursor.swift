@@ -3,7 +3,7 @@
 /// in a circle end it.
 package struct BoltCursor {
     /// No tree of fewer than 2^38 pages is deeper.
-    private static let maximumDepth = 64
+    static let maximumDepth = 64
 
     private struct Frame {
         var page: Page
