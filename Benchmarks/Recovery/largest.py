@@ -1,6 +1,7 @@
-"""Follows one member at etcd's suggested maximum size through backups and restores, with less page cache than data."""
+"""Follows one very large member through backups and restores, with less page cache than data."""
 
 import contextlib
+import math
 import os
 import shutil
 import signal
@@ -35,6 +36,7 @@ class Largest:
 
     def measure(self, size: int) -> None:
         environment = self.environment
+        self.quota = f"{math.ceil(size * 1.5 / 1e9)}Gi"
         environment.start()
         self.apply()
         environment.stop()
@@ -77,9 +79,9 @@ class Largest:
         self.restore("Cold restore after its preview", "--to-end", is_warm=False)
 
     def apply(self, **backup: object) -> None:
-        spec: dict[str, object] = {"storage": {"quota": "12Gi"}}
+        spec: dict[str, object] = {"storage": {"quota": self.quota}}
         if backup:
-            spec["backup"] = self.environment.backup_spec(**backup, compression="zstd")
+            spec["backup"] = self.environment.backup_spec(**backup, compression="zstd", retention={"keepLast": 1})
         self.environment.apply_managed(spec)
 
     def member(self) -> dict[str, Any]:

@@ -1,8 +1,10 @@
 import Backups
 import Codecs
+import EtcdFiles
 import EtcdWire
 import Mutations
 import Platform
+import Store
 import Synchronization
 import Testing
 
@@ -71,13 +73,41 @@ struct BuildOnceTests {
         #expect(cost.read < size * 23 / 10 && cost.written < size * 11 / 10 && cost.syncs == 1, "\(cost) for \(size) bytes")
     }
 
-    @Test("Without it, the file is hashed, checked and read for its live rows, which are written once")
-    func denseSnapshotFile() async throws {
+    /// A snapshot of 2,000 keys of 5 KB. Afterwards some were written again, and some deleted.
+    private static func saveSnapshot(rewriting: Int, deleting: Int, on disk: any Disk) throws -> Int {
+        let backend = try BoltBackend(BoltDatabase.open("/db", disk: disk))
+        var store = try Store(backend: backend)
+        let keys = (0..<2000).map { Array("k\($0)".utf8) }
+        let operations: [InternalRaftRequest.Operation] =
+            (keys + keys.prefix(rewriting)).map { .put(PutRequest(key: $0, value: [UInt8](repeating: 7, count: 5000))) }
+            + keys.suffix(deleting).map { .deleteRange(DeleteRangeRequest(key: $0)) }
+        for (index, operation) in zip((1 as UInt64)..., operations) {
+            _ = try store.apply(InternalRaftRequest(operation: operation), index: index, term: 1, uptime: .zero).get()
+        }
+        try store.prepareCommit()
+        try backend.commit()
+        let image = Array(try disk.contents(of: "/db").prefix(Int(backend.sizeBytes)))
+        try disk.makeDirectory("/b/store")
+        try disk.writeAndSync(image + SHA256.hash(image), to: Self.snapshot)
+        return image.count
+    }
+
+    @Test("A snapshot file with little history is read once, apart from a sample", arguments: [0, 40])
+    func littleHistory(rewriting: Int) throws {
         let disk = SimulatedDisk(seed: 1)
-        let (_, size) = try await Self.backups(on: disk, writes: 0)
+        let size = try Self.saveSnapshot(rewriting: rewriting, deleting: 0, on: disk)
         let (report, cost) = try Self.run(RestoreRequest(from: [Self.snapshot], to: "/out"), on: disk)
-        #expect(report.revision == 12 && report.hashKV != nil)
-        #expect(cost.read < size * 33 / 10 && cost.written < size * 11 / 10 && cost.syncs == 1, "\(cost) for \(size) bytes")
+        #expect(report.revision == Int64(2001 + rewriting) && report.hashKV != nil && report.isMarkedCompacted)
+        #expect(cost.snapshotRead < size + 256 * 13_000, "\(cost) for \(size) bytes")
+        #expect(cost.written < size * 11 / 10 && cost.syncs == 1, "\(cost) for \(size) bytes")
+    }
+
+    @Test("Of one with much history, only the live rows are written", arguments: [(2000, 0), (0, 1000)])
+    func muchHistory(rewriting: Int, deleting: Int) throws {
+        let disk = SimulatedDisk(seed: 1)
+        let size = try Self.saveSnapshot(rewriting: rewriting, deleting: deleting, on: disk)
+        let (_, cost) = try Self.run(RestoreRequest(from: [Self.snapshot], to: "/out"), on: disk)
+        #expect(cost.read < size * 34 / 10 && cost.written < size * 6 / 10 && cost.syncs == 1, "\(cost) for \(size) bytes")
     }
 
     @Test("A store's snapshot is decoded into place, and the replay does not sync", arguments: [false, true])

@@ -21,15 +21,20 @@ struct DenseCopy {
         self.facts = facts
     }
 
-    private static func isWorthwhile(_ size: Double, of original: Int64) -> Bool { size <= Double(original) * 0.9 }
+    /// - Parameter hasAlarm: The database may then be full, and any saving lets it take writes again.
+    private static func isWorthwhile(_ size: Double, of original: Int64, hasAlarm: Bool) -> Bool {
+        hasAlarm || size <= Double(original) * 0.9
+    }
 
-    /// Estimates from a few hundred leaves whether a copy saves a tenth. If it does not, the file is better copied as it is,
+    /// Estimates from a few hundred leaves whether a copy is worthwhile. If it is not, the file is better copied as it is,
     /// which reads it once and in order. The estimate decides only how long a restore takes.
     static func seemsWorthwhile(for source: DatabaseFile, on disk: any Disk) -> Bool {
         // Each key that lives has one row that is its oldest, and no tombstone after that.
         var (keys, bytes, tombstones) = (0.0, 0.0, 0.0)
+        var hasAlarm = false
         // The check that follows reports what cannot be read.
         try? source.read(on: disk) { database throws(BoltError) in
+            try database.forEach(in: "alarm") { _ in hasAlarm = true }
             let compacted = try MetaBucket(database).finishedCompaction
             try database.root.bucket("key")?.sample(descents: 256) { entry, count, size throws(BoltError) in
                 let row = try KeyRow(entry, of: source.path)
@@ -41,7 +46,7 @@ struct DenseCopy {
                 }
             }
         }
-        return keys == 0 || Self.isWorthwhile(bytes * (1 - tombstones / keys), of: source.imageSize)
+        return keys == 0 || Self.isWorthwhile(bytes * (1 - tombstones / keys), of: source.imageSize, hasAlarm: hasAlarm)
     }
 
     /// Blocks. The copy is not durable yet, and is removed after an error.
@@ -63,10 +68,10 @@ struct DenseCopy {
     }
 
     /// Writes the copy beside a database that the restore owns.
-    /// - Returns: Its path; nil if it saves less than a tenth, or the disk has no room for both. The source can be served as it is.
+    /// - Returns: Its path; nil if it is not worthwhile, or the disk has no room for both. The source can be served as it is.
     func writeBesideSource(disk: any Disk, progress: ProgressReport?) throws(RecoveryError) -> String? {
         let size = self.facts.sizeInUse - self.deadRows.bytes
-        guard Self.isWorthwhile(Double(size), of: self.facts.size),
+        guard Self.isWorthwhile(Double(size), of: self.facts.size, hasAlarm: !self.facts.alarms.isEmpty),
             FreeSpaceReserve.standard.shortage(writing: size, at: parentDirectory(of: self.source.path)) == nil
         else { return nil }
         let path = self.source.path + BoltCopy.suffix
