@@ -89,22 +89,24 @@ struct IndexCacheTests {
         return cluster
     }
 
-    @Test("After a crash it serves before it knows its free pages, and raises no alarm for them")
+    @Test("After a crash it takes writes before it has found its free pages, and does not count them as in use")
     func freePages() throws {
         let cluster = try Self.crashedWithFreePages()
         let machine = cluster.machines[0]
         machine.isRecoveryStalled = true
         #expect(try cluster.run { cluster.leader != nil })
-        try Self.ask(cluster, .deleteRange(DeleteRangeRequest(key: Array("key-1".utf8))))
-        #expect(machine.core.files.inUseBytes > 2_000_000)
-        let call = cluster.call(0, Self.put("new"))
-        for _ in 0..<5 { try cluster.step() }
-        #expect(cluster.answers[call] == nil)
+        let put = ClientRequest.put(PutRequest(key: [2], value: [UInt8](repeating: 7, count: 100_000)))
+        let size = machine.core.files.sizeBytes
+        try Self.ask(cluster, put)
+        try cluster.commit(0)
+        let grown = machine.core.files.sizeBytes
+        #expect(size > 2_000_000 && grown > size)
+        #expect(machine.core.files.inUseBytes < 700_000)
         machine.isRecoveryStalled = false
-        #expect(try cluster.run { cluster.answers[call] != nil })
-        _ = try #require(cluster.answers[call]).get()
-        #expect(machine.core.files.inUseBytes < 500_000)
-        #expect(machine.core.store.alarms.isEmpty)
+        #expect(try cluster.run { machine.core.files.knowsFreePages })
+        try Self.ask(cluster, put)
+        try cluster.commit(0)
+        #expect(machine.core.files.sizeBytes == grown)
     }
 
     @Test("If the search for free pages finds damage, it stops, and refuses the next start")

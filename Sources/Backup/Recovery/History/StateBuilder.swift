@@ -293,7 +293,7 @@ struct StateBuilder {
         } else {
             let facts: DatabaseFacts
             let isResult = !isPlaced && self.isResult(database, base)
-            if isResult, DenseCopy.seemsWorthwhile(for: database.file, on: self.part.disk) {
+            if isResult, DenseCopy.seemsWorthwhile(for: database.file, in: self.part.writer.temporary, on: self.part.disk) {
                 var file = database.file
                 file.hasHash = self.needsHashCheck(database)
                 facts = try self.check(file, needsTotals: true)

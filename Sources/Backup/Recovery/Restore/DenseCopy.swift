@@ -27,8 +27,11 @@ struct DenseCopy {
     }
 
     /// Estimates from a few hundred leaves whether a copy is worthwhile. If it is not, the file is better copied as it is,
-    /// which reads it once and in order. The estimate decides only how long a restore takes.
-    static func seemsWorthwhile(for source: DatabaseFile, on disk: any Disk) -> Bool {
+    /// which reads it once and in order. A wrong estimate costs only time.
+    /// - Parameter directory: Where the copy is written.
+    static func seemsWorthwhile(for source: DatabaseFile, in directory: String, on disk: any Disk) -> Bool {
+        // There must be room to drop the history afterwards.
+        guard FreeSpaceReserve.standard.shortage(writing: 2 * source.imageSize, at: directory) == nil else { return true }
         // Each key that lives has one row that is its oldest, and no tombstone after that.
         var (keys, bytes, tombstones) = (0.0, 0.0, 0.0)
         var hasAlarm = false

@@ -7,8 +7,7 @@ struct OpenedFile {
     var stamp: UInt64
     var mapping: DiskMapping
     var fileBytes: Int64
-    /// Nil if they are yet to be searched for.
-    var free: Freelist?
+    var pages: PageBook
 }
 
 extension BoltDatabase {
@@ -25,7 +24,7 @@ extension BoltDatabase {
         let file = try onDisk(path) { () throws(DiskError) in try disk.open(path, .readWrite) }
         let opened = try OpenedFile(file, path: path, defersSearch: options.defersFreePageSearch)
         let database = BoltDatabase(opened, path: path, disk: disk, options: options)
-        if opened.free == nil { database.freePageSearch = FreePageSearch(try database.snapshot()) }
+        if opened.pages.unlocatedCount > 0 { database.freePageSearch = FreePageSearch(try database.snapshot()) }
         return database
     }
 
@@ -85,7 +84,12 @@ extension OpenedFile {
         self.stamp = try meta.stamp(in: file)
         self.mapping = mapping
         self.fileBytes = size
-        self.free = defersSearch && meta.freelist == nil ? nil : try source.free(meta)
+        if defersSearch, meta.freelist == nil, let used = try meta.usedPages(in: file), used < meta.highWaterMark {
+            self.pages = PageBook(free: Freelist(pages: []))
+            self.pages.unlocatedCount = Int(meta.highWaterMark - used)
+        } else {
+            self.pages = PageBook(free: try source.free(meta))
+        }
     }
 }
 

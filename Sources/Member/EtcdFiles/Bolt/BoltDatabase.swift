@@ -25,7 +25,8 @@ package final class BoltDatabase {
         package var syncsCommits = true
         /// Whether a commit only writes its pages. It is then visible at once, and durable after the next ``BoltSync``.
         package var defersSyncs = false
-        /// Whether the walk that finds the free pages is left to ``BoltDatabase/freePageSearch``.
+        /// Whether the walk that finds the free pages is left to ``BoltDatabase/freePageSearch``. That needs their
+        /// number, which only ``BoltDatabase/beginSync()`` records.
         package var defersFreePageSearch = false
 
         package init(pageSize: Int = 4096, syncFreelist: Bool = false, fillPercent: Double = 0.5) {
@@ -53,8 +54,8 @@ package final class BoltDatabase {
     /// Bytes of the file.
     private var fileBytes: Int64
     private var pages: PageBook
-    /// What the owner must run, and pass to ``add(_:)``. Until then the pages that were free at the opening count as in use, and
-    /// commits lengthen the file instead.
+    /// What the owner must run, and pass to ``add(_:)``. Until then commits cannot use the pages that were free at the
+    /// opening, and lengthen the file instead.
     package internal(set) var freePageSearch: FreePageSearch?
     private var readers = ReaderTable()
     /// The last transaction that is durable. The pages that it uses are not reused, because a crash returns to it.
@@ -76,14 +77,16 @@ package final class BoltDatabase {
         self.durableID = opened.meta.transactionID
         self.mapping = opened.mapping
         self.fileBytes = opened.fileBytes
-        self.pages = PageBook(free: opened.free ?? Freelist(pages: []))
+        self.pages = opened.pages
     }
 
     /// Bytes of all pages ever allocated: etcd's `dbSize`. The file may be longer, by what it grows ahead of use.
     package var sizeBytes: Int64 { Int64(self.meta.highWaterMark) * Int64(self.meta.pageSize) }
 
     /// The same without free pages: etcd's `dbSizeInUse`.
-    package var inUseBytes: Int64 { self.sizeBytes - Int64(self.pages.free.count) * Int64(self.meta.pageSize) }
+    package var inUseBytes: Int64 {
+        self.sizeBytes - Int64(self.pages.free.count + self.pages.unlocatedCount) * Int64(self.meta.pageSize)
+    }
 
     /// See ``DiskMapping/yieldMemory()``.
     package func yieldMemory() { self.mapping.yieldMemory() }
@@ -167,6 +170,7 @@ package final class BoltDatabase {
         guard found.search === self.freePageSearch else { return }
         self.freePageSearch = nil
         self.pages.free.formUnion(found.pages)
+        self.pages.unlocatedCount = 0
         self.releasePages()
     }
 
@@ -211,7 +215,8 @@ package final class BoltDatabase {
         precondition(!self.isSyncing, "one sync runs at a time")
         guard self.needsSync else { return nil }
         self.syncingID = self.meta.transactionID
-        return BoltSync(file: self.file, meta: self.meta, stamp: self.stamp)
+        let used = UInt64(clamping: Int(self.meta.highWaterMark) - self.pages.unusedCount - self.pages.unlocatedCount)
+        return BoltSync(file: self.file, meta: self.meta, stamp: self.stamp, usedPages: used)
     }
 
     /// Records that the sync succeeded. After a failed one the database must not be used again.

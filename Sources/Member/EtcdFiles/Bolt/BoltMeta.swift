@@ -71,19 +71,26 @@ package struct BoltMeta: Sendable, Hashable {
     }
 
     /// The ``BoltWriteTransaction/stamp`` of this commit; 0 for none.
-    ///
-    /// It stands in the eight bytes after the checksum, which bbolt does not read, and writes as zeros. It is combined with the
-    /// checksum by XOR, so that what a torn write leaves of an earlier commit's is not taken for this one's.
-    func stamp(in file: any DiskFile) throws(BoltError) -> UInt64 {
+    func stamp(in file: any DiskFile) throws(BoltError) -> UInt64 { try self.extra(0, in: file) }
+
+    /// How many pages this commit uses, if it recorded that. They can otherwise be counted only by a walk.
+    func usedPages(in file: any DiskFile) throws(BoltError) -> UInt64? {
+        let count = try self.extra(1, in: file)
+        return (1...self.highWaterMark).contains(count) ? count : nil
+    }
+
+    /// One of the words after the checksum, which bbolt does not read, and writes as zeros. Each is combined with the checksum by
+    /// XOR, so that what a torn write leaves of an earlier commit's is not taken for this one's.
+    private func extra(_ index: Int, in file: any DiskFile) throws(BoltError) -> UInt64 {
         let id = self.transactionID % 2
-        let bytes = try BoltFile.read(file, at: Int64(id) * Int64(self.pageSize), count: Self.size + 8)[...]
-        guard bytes.count == Self.size + 8, bytes.starts(with: self.encoded(id: id)[..<Self.size]) else { return 0 }
-        let stored = bytes.uint64(at: Self.size)
+        let bytes = try BoltFile.read(file, at: Int64(id) * Int64(self.pageSize), count: Self.size + 16)[...]
+        guard bytes.count == Self.size + 16, bytes.starts(with: self.encoded(id: id)[..<Self.size]) else { return 0 }
+        let stored = bytes.uint64(at: Self.size + index * 8)
         return stored == 0 ? 0 : stored ^ bytes.uint64(at: 72)
     }
 
     /// The page as it is written, as long as a page.
-    func encoded(id: UInt64, stamp: UInt64 = 0) -> [UInt8] {
+    func encoded(id: UInt64, stamp: UInt64 = 0, usedPages: UInt64 = 0) -> [UInt8] {
         var page = [UInt8](repeating: 0, count: self.pageSize)
         unsafe page.withUnsafeMutableBytes { page in
             unsafe page.encodeHeader(id: id, flags: PageHeader.meta, count: 0, overflow: 0)
@@ -100,7 +107,9 @@ package struct BoltMeta: Sendable, Hashable {
         let checksum = FNV1a.checksum(page[16..<72])
         unsafe page.withUnsafeMutableBytes { page in
             unsafe page.storeBytes(of: checksum, toByteOffset: 72, as: UInt64.self)
-            if stamp != 0 { unsafe page.storeBytes(of: stamp ^ checksum, toByteOffset: Self.size, as: UInt64.self) }
+            for (index, word) in [stamp, usedPages].enumerated() where word != 0 {
+                unsafe page.storeBytes(of: word ^ checksum, toByteOffset: Self.size + index * 8, as: UInt64.self)
+            }
         }
         return page
     }

@@ -6,6 +6,8 @@ package struct BoltSync: Sendable {
     let file: any DiskFile
     let meta: BoltMeta
     let stamp: UInt64
+    /// 0 to leave it out.
+    var usedPages: UInt64 = 0
 
     /// - Throws: If the disk failed. What it holds is then unknown, and the process must stop.
     package func run() throws(BoltError) {
@@ -15,7 +17,8 @@ package struct BoltSync: Sendable {
     func write(syncs: Bool) throws(DiskError) {
         let page = self.meta.transactionID % 2
         if syncs { try self.file.sync() }
-        try self.file.write(self.meta.encoded(id: page, stamp: self.stamp), at: Int64(page) * Int64(self.meta.pageSize))
+        let bytes = self.meta.encoded(id: page, stamp: self.stamp, usedPages: self.usedPages)
+        try self.file.write(bytes, at: Int64(page) * Int64(self.meta.pageSize))
         if syncs { try self.file.sync() }
     }
 }

@@ -3,6 +3,8 @@ internal import Synchronization
 /// Which pages of a file are free, and which will be once nobody sees them any more.
 struct PageBook {
     var free: Freelist
+    /// How many free pages a ``FreePageSearch`` has yet to find.
+    var unlocatedCount = 0
     /// Freed by the last transactions, and not looked at yet.
     private var fresh: [PendingRun] = []
     /// Freed, but seen by a reader when they were last looked at.

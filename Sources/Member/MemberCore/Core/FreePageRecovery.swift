@@ -4,7 +4,8 @@ internal import Platform
 /// Finds the database's free pages after a crash, while the member serves. Only an orderly stop saves their list, and the search
 /// reads from every page in use. Nothing waits for its thread.
 ///
-/// Until it has ended, the size in use is too high. So compactions proceed only as fast as writes, and `NOSPACE` is not raised.
+/// Until it has ended, the pages that commits replace stay in use. So compactions proceed only as fast as writes, and `NOSPACE`
+/// is not raised.
 package struct FreePageRecovery: Sendable {
     /// With less room on the disk, the member searches before it starts, so that it need not lengthen its database.
     private static let minimumFreeBytes: Int64 = 1 << 30
