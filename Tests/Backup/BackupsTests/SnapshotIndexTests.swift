@@ -60,6 +60,8 @@ struct SnapshotIndexTests {
         _ = self.files.takeCalls()
         let found = try SnapshotManifest.beside((0..<40).map { "s\($0).snapshot" }, in: self.files.uri, disk: disk)
         #expect(found.map { $0?.sha256 } == expected && self.files.takeCalls().values.reduce(0, +) <= 3)
+        self.files.moveToColdStorage("s1.snapshot")
+        #expect(disk.coldFiles(in: self.files.uri) == ["s1.snapshot": "GLACIER"])
     }
 
     @Test("A stale or damaged index changes no listing")

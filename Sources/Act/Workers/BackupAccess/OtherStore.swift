@@ -15,7 +15,7 @@ struct OtherStore: Sendable {
 
     init(_ location: BackupLocation, _ disk: any Disk) {
         self.location = location
-        if case .s3(let bucket) = location, let buckets = disk.stored as? BackupDisk {
+        if case .s3(let bucket) = location, let buckets = disk.underlyingBackupDisk {
             self.disk = buckets.reading(bucketOf: bucket)
         } else {
             self.disk = disk

@@ -12,7 +12,7 @@ extension Disk {
     /// The storage classes of the files in a directory that are in cold storage, by name. Blocks.
     package func coldFiles(in directory: String) -> [String: String] {
         var classes: [String: String] = [:]
-        for file in (self.stored as? BackupDisk)?.files(in: directory)?.files ?? [] where file.coldStorageClass != nil {
+        for file in self.underlyingBackupDisk?.files(in: directory)?.files ?? [] where file.coldStorageClass != nil {
             classes[FileName(file.name).leaf] = file.coldStorageClass
         }
         return classes

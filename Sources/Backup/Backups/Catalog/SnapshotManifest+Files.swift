@@ -42,7 +42,7 @@ extension SnapshotManifest {
 
     /// Describes each snapshot whose file has another size than its manifest records, by name. Reads no file, but blocks.
     package static func wrongSizes(of snapshots: [SnapshotManifest], in store: String, disk: any Disk) -> [String: String] {
-        let listed = (disk.stored as? BackupDisk)?.files(in: store)?.files ?? []
+        let listed = disk.underlyingBackupDisk?.files(in: store)?.files ?? []
         let sizes = Dictionary(listed.map { (FileName($0.name).leaf, $0.size) }) { $1 }
         var reasons: [String: String] = [:]
         for snapshot in snapshots where snapshot.hasManifest {

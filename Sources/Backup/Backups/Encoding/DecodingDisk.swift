@@ -231,7 +231,7 @@ extension Disk {
     /// Reads and decodes a small file in memory. In a bucket that takes one request, and many threads can do it at once.
     /// - Parameter limit: The most bytes that the file may have, both stored and decoded.
     package func decodedBytes(of path: String, limit: Int) throws(DiskError) -> [UInt8] {
-        if SnapshotLocation.isInBucket(path), let buckets = self.stored as? BackupDisk {
+        if SnapshotLocation.isInBucket(path), let buckets = self.underlyingBackupDisk {
             return try self.decode(try buckets.download(path, limit: limit), of: path, limit: limit)
         }
         return try self.decode(try self.stored.bytes(of: path, limit: Int64(limit)), of: path, limit: limit)

@@ -285,7 +285,7 @@ private final class StoredFile: ReadOnlyFile {
 
 extension Disk {
     /// The ``BackupDisk`` that this is, or is a view of. A command's disk has two views over it.
-    var underlyingBackupDisk: BackupDisk? { self as? BackupDisk ?? (self as? any DiskView)?.base.underlyingBackupDisk }
+    package var underlyingBackupDisk: BackupDisk? { self as? BackupDisk ?? (self as? any DiskView)?.base.underlyingBackupDisk }
 }
 
 extension DiskFile {

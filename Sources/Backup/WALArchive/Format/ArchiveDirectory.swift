@@ -94,7 +94,7 @@ package struct ArchiveDirectory: Sendable {
 
     /// A catalog whose `closed` has only the segments of a scope.
     func catalog(_ scope: Scope) throws(BackupError) -> Catalog {
-        let bucket = self.disk.stored as? BackupDisk
+        let bucket = SnapshotLocation.isInBucket(self.path) ? self.disk.underlyingBackupDisk : nil
         var fresh: any Disk { bucket?.forOneLook() ?? self.disk.stored }
         var catalog = try self.look(scope, bucket?.opensListed == true ? self.disk.stored : fresh)
         // What retention removes meanwhile looks like damage.

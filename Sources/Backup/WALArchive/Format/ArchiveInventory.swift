@@ -77,7 +77,7 @@ package struct ArchiveInventory {
 
     /// The same inventory, which lists a directory of a bucket once, and then reads each file with a single request.
     private func listingOnce(_ root: String) -> ArchiveInventory {
-        guard SnapshotLocation.isInBucket(root), let listed = (self.source as? BackupDisk)?.asListed() else { return self }
+        guard SnapshotLocation.isInBucket(root), let listed = self.source.underlyingBackupDisk?.asListed() else { return self }
         var inventory = self
         inventory.source = listed
         inventory.disk = (self.disk as? DecodingDisk)?.over(listed) ?? listed

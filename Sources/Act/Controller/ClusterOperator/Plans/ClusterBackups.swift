@@ -29,7 +29,7 @@ extension ClusterPlans {
             return report
         }
         let places = ClusterPaths(input.cluster)
-        input.observed.identityIDs = await places.identity?.recipientIDs(disk, (disk.stored as? BackupDisk)?.stores)
+        input.observed.identityIDs = await places.identity?.recipientIDs(disk, disk.underlyingBackupDisk?.stores)
         // A store that does not respond is not asked again for its archives.
         if input.observed.storeTrouble?.error.code == .unavailable {
             return Self.lastKnownReport(input, among: clusters, archives: lister?.reconciledArchives(cluster))
