@@ -1,5 +1,4 @@
 internal import Codecs
-internal import Dispatch
 package import Platform
 
 /// A snapshot file as etcd's clients save it: the database image, and then the 32 bytes of its SHA-256.
@@ -52,10 +51,14 @@ package struct TrailingHash: Sendable {
     package init(
         copying path: String, to copy: any DiskFile, _ disk: any Disk, progress: (_ done: Int64, _ total: Int64) -> Void
     ) throws(DiskError) {
-        let hasher = HashingThread()
+        let hasher = Pipeline<[UInt8], TrailingHash>(named: "hash") { next in
+            var hash = TrailingHash()
+            while let bytes = next() { hash.update(bytes) }
+            return hash
+        }
         var count: Int64 = 0
         let append: DecodingDisk.Sink = { bytes throws(DiskError) in
-            hasher.add(bytes)
+            hasher.send(bytes)
             try copy.write(bytes, at: count)
             count += Int64(bytes.count)
         }
@@ -96,43 +99,6 @@ package struct TrailingHash: Sendable {
     package func check(_ path: String) throws(BackupError) -> String {
         if let damage = self.damage { throw BackupError(.damaged, "\(path): at byte \(damage.offset): \(damage.reason)") }
         return hexadecimal(self.tail)
-    }
-}
-
-/// Hashes on another core while the caller reads and writes.
-private final class HashingThread {
-    private let chunks = Mailbox<[UInt8]>()
-    private let result = Mailbox<TrailingHash>()
-    /// Signalled for each chunk that is done.
-    private let done = DispatchSemaphore(value: 0)
-    private var count = 0
-
-    init() {
-        startThread(named: "hash") { [chunks, result, done] in
-            var hash = TrailingHash()
-            while let batch = chunks.receive() {
-                for bytes in batch {
-                    hash.update(bytes)
-                    done.signal()
-                }
-            }
-            result.send(hash)
-        }
-    }
-
-    deinit { self.chunks.close() }
-
-    /// Blocks while eight chunks are waiting.
-    func add(_ bytes: [UInt8]) {
-        if self.count >= 8 { self.done.wait() }
-        self.count += 1
-        self.chunks.send(bytes)
-    }
-
-    func finish() -> TrailingHash {
-        self.chunks.close()
-        guard let hash = self.result.receive()?.first else { preconditionFailure("the thread sends its result") }
-        return hash
     }
 }
 

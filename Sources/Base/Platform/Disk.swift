@@ -47,10 +47,15 @@ package protocol DiskFile: AnyObject, Sendable {
     func tryFlock() throws(DiskError) -> Bool
     /// Maps the file's first `size` bytes, some of which it may get only later.
     func map(_ size: Int64) throws(DiskError) -> DiskMapping
+    /// Drops the clean pages of a range from the page cache, except those that a process has mapped.
+    func evict(_ range: Range<Int64>)
     func close() throws(DiskError)
 }
 
 extension DiskFile {
+    /// For a file that is not in this host's page cache.
+    package func evict(_ range: Range<Int64>) {}
+
     /// A file that knows one kind of lock alone.
     package func tryFlock() throws(DiskError) -> Bool {
         try self.tryLock()

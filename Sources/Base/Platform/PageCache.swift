@@ -6,8 +6,6 @@ package protocol CachedFile: DiskFile {
     /// - Parameter waits: Whether to wait for these pages too.
     /// - Throws: If the disk has failed. A later sync does not report that again.
     func writeBack(waits: Bool) throws(DiskError)
-    /// Drops the clean pages of a range from the cache, except those that a process has mapped.
-    func evict(_ range: Range<Int64>)
 }
 
 /// Whether less than an eighth of the host's memory is unused. Pages that are added to the cache then soon displace others.

@@ -50,7 +50,7 @@ extension Disk {
             }
             try body(bytes, end)
             offset += Int64(bytes.count)
-            if evicts, offset % (16 << 20) == 0 { (file as? any CachedFile)?.evict((offset - 16 << 20)..<offset) }
+            if evicts, offset % (16 << 20) == 0 { file.evict((offset - 16 << 20)..<offset) }
         }
     }
 }

@@ -177,6 +177,7 @@ private final class PacedFile: DiskFile {
     func size() throws(DiskError) -> Int64 { try self.file.size() }
     func truncate(to size: Int64) throws(DiskError) { try self.file.truncate(to: size) }
     func allocate(to size: Int64) throws(DiskError) { try self.file.allocate(to: size) }
+    func evict(_ range: Range<Int64>) { self.file.evict(range) }
     func tryLock() throws(DiskError) -> Bool { try self.file.tryLock() }
     func tryFlock() throws(DiskError) -> Bool { try self.file.tryFlock() }
 }

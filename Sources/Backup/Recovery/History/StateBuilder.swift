@@ -299,9 +299,13 @@ struct StateBuilder {
                 facts = try self.check(file, needsTotals: true)
                 self.uncopied = database.file
             } else {
-                if !isPlaced { try self.copy(database, isKept: isResult) }
-                facts = try self.part.writer.readCopy(of: database.file) { copy throws(RecoveryError) in
-                    try self.check(copy, needsTotals: !base.replays)
+                if !isPlaced { try self.copy(database) }
+                facts = try WriteBack.run(self.part.writer.database, self.part.disk) { didWrite throws(RecoveryError) in
+                    // A copy that is going to be published is synced while it is checked.
+                    if isResult { didWrite(database.file.imageSize) }
+                    return try self.part.writer.readCopy(of: database.file) { copy throws(RecoveryError) in
+                        try self.check(copy, needsTotals: !base.replays)
+                    }
                 }
             }
             self.record(facts)
@@ -326,17 +330,14 @@ struct StateBuilder {
     }
 
     /// Copies a database, and checks its hash.
-    /// - Parameter isKept: Whether the copy is likely to be published, so that the disk should begin to write it.
-    private mutating func copy(_ database: DatabaseSummary, isKept: Bool) throws(RecoveryError) {
+    private mutating func copy(_ database: DatabaseSummary) throws(RecoveryError) {
         let (file, part) = (database.file, self.part)
         if !part.input.skipsHashCheck, !file.hasHash, self.evidence.sources[database.source].kind == .database {
             self.report.notes.append("\(file.path) has no hash; its pages and rows were checked")
         }
         guard self.needsHashCheck(database) else { return try part.writer.copy(file, progress: part.progress) }
-        let hash = try WriteBack.run(part.writer.database, part.disk) { didWrite throws(RecoveryError) in
-            try RecoveryError.onDisk { () throws(DiskError) in
-                try part.writer.copy(snapshot: file.path, progress: part.progress) { if isKept { didWrite($0) } }
-            }
+        let hash = try RecoveryError.onDisk { () throws(DiskError) in
+            try part.writer.copy(snapshot: file.path, progress: part.progress)
         }
         guard let damage = hash.damage else { return }
         // The pages may show where the damage is.

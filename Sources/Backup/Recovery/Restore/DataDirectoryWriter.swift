@@ -94,13 +94,9 @@ struct DataDirectoryWriter {
     }
 
     /// Copies the image of a snapshot, and hashes it in the same pass.
-    /// - Parameter didWrite: Is called with the bytes that were copied so far.
-    func copy(
-        snapshot path: String, progress: ProgressReport?, didWrite: (Int64) -> Void = { _ in }
-    ) throws(DiskError) -> TrailingHash {
+    func copy(snapshot path: String, progress: ProgressReport?) throws(DiskError) -> TrailingHash {
         let copy = try self.disk.open(self.database, .createNew)
         let hash = try TrailingHash(copying: path, to: copy, self.disk) {
-            didWrite($0)
             progress?(RecoveryProgress(.copying, path, done: $0, total: $1))
         }
         try copy.close()

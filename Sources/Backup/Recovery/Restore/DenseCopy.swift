@@ -86,23 +86,23 @@ struct DenseCopy {
 
     /// - Returns: The checksum of all that was read.
     private func copy(
-        to path: String, _ disk: any Disk, _ didWrite: @escaping (Int64) -> Void, _ progress: ProgressReport?
+        to path: String, _ disk: any Disk, _ didWrite: @escaping @Sendable (Int64) -> Void, _ progress: ProgressReport?
     ) throws(RecoveryError) -> UInt32 {
         let (keyBucket, size) = ([Array("key".utf8)], self.source.imageSize)
         var (position, checksum): (Int64, UInt32) = (0, 0)
-        try self.source.read(on: disk) { database throws(BoltError) in
-            try database.copy(to: path, disk: disk) { buckets, entry in
-                checksum = entry.checksum(continuing: checksum)
-                guard buckets == keyBucket else { return true }
-                defer { position += 1 }
-                // An empty row holds the revision of an earlier restore.
-                return !self.deadRows.contains(position) && !entry.value.isEmpty
-            } didWrite: { written in
-                didWrite(written)
+        func isKept(_ buckets: [[UInt8]], _ entry: BoltEntry) -> Bool {
+            checksum = entry.checksum(continuing: checksum)
+            guard buckets == keyBucket else { return true }
+            defer { position += 1 }
+            if position % 256 == 0 {
                 let share: Double = min(1, Double(position) / Double(max(1, self.facts.rows)))
-                let done = Int64(Double(size) * share)
-                progress?(RecoveryProgress(.copying, self.source.path, done: done, total: size))
+                progress?(RecoveryProgress(.copying, self.source.path, done: Int64(Double(size) * share), total: size))
             }
+            // An empty row holds the revision of an earlier restore.
+            return !self.deadRows.contains(position) && !entry.value.isEmpty
+        }
+        try self.source.read(on: disk) { database throws(BoltError) in
+            try database.copy(to: path, disk: disk, keeping: isKept, didWrite: didWrite)
         }
         progress?(RecoveryProgress(.copying, self.source.path, done: size, total: size))
         return checksum

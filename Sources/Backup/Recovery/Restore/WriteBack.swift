@@ -2,7 +2,7 @@ internal import Dispatch
 internal import Platform
 internal import Synchronization
 
-/// Syncs a growing file on another thread, so that the disk writes while the copy continues, and the last sync has little to do.
+/// Syncs a growing file on another thread, so that the disk writes while other work continues, and the last sync has little to do.
 final class WriteBack: Sendable {
     /// Bytes that are written between two syncs, at least.
     private static let step: Int64 = 32 << 20
@@ -12,12 +12,13 @@ final class WriteBack: Sendable {
     private let group = DispatchGroup()
     private let state = Mutex<(size: Int64, failure: DiskError?)>((0, nil))
 
-    /// Runs a copy, which reports the size that the file has reached.
+    /// Runs work that reports the size that the file has reached.
     static func run<Value>(
-        _ path: String, _ disk: any Disk, _ copy: (_ didWrite: @escaping (Int64) -> Void) throws(RecoveryError) -> Value
+        _ path: String, _ disk: any Disk,
+        _ copy: (_ didWrite: @escaping @Sendable (Int64) -> Void) throws(RecoveryError) -> Value
     ) throws(RecoveryError) -> Value {
         let writeBack = WriteBack(path, disk)
-        let result = Result { () throws(RecoveryError) in try copy(writeBack.advance) }
+        let result = Result { () throws(RecoveryError) in try copy { writeBack.advance(to: $0) } }
         try RecoveryError.onDisk { () throws(DiskError) in try writeBack.finish() }
         return try result.get()
     }

@@ -1,5 +1,3 @@
-package import Platform
-
 /// Puts many keys into a database that nobody else uses yet, in transactions of bounded size.
 final class BoltFiller {
     /// Bytes of keys and values held in memory at a time, about.
@@ -80,46 +78,5 @@ final class BoltFiller {
         if isNext { bucket.expectedAppendBytes = Self.transactionBytes + Self.transactionBytes / 8 }
         self.bucket = (path, bucket)
         return bucket
-    }
-}
-
-extension BoltFile {
-    /// Writes all buckets, and some of their keys, into a new file whose pages are full. It is not synced, and is the caller's to
-    /// remove after an error.
-    ///
-    /// - Parameters:
-    ///   - path: Must not exist.
-    ///   - isKept: Is called with every key in order, and the names of the buckets that it is in, outermost first.
-    ///   - didWrite: Is called every few megabytes with the size of the new file.
-    package func copy(
-        to path: String, disk: any Disk, keeping isKept: (_ buckets: [[UInt8]], _ entry: BoltEntry) -> Bool,
-        didWrite: @escaping (Int64) throws(BoltError) -> Void
-    ) throws(BoltError) {
-        var options = BoltDatabase.Options(pageSize: self.meta.pageSize, fillPercent: 1)
-        options.syncsCommits = false
-        let database = try BoltDatabase.open(path, disk: disk, options: options)
-        defer { try? database.close() }
-        let filler = BoltFiller(database, transactionKeys: 20_000) { () throws(BoltError) in try didWrite(database.sizeBytes) }
-        try filler.run { () throws(BoltError) in try self.copy(self.root, to: [], filler, isKept) }
-        let last = try database.begin()
-        last.savesFreelist = true
-        try last.commit()
-        try database.trim()
-        try database.close()
-    }
-
-    private func copy(
-        _ bucket: BoltBucket, to path: [[UInt8]], _ filler: BoltFiller, _ isKept: ([[UInt8]], BoltEntry) -> Bool
-    ) throws(BoltError) {
-        try filler.createBucket(path, sequence: bucket.sequence)
-        var cursor = bucket.cursor()
-        while let entry = try cursor.next() {
-            if entry.isBucket {
-                try self.copy(try cursor.bucket(entry), to: path + [Array(entry.key)], filler, isKept)
-            } else if isKept(path, entry) {
-                let (key, value) = (entry.key, entry.value)
-                unsafe try filler.put(key.span.bytes, value.span.bytes, in: path)
-            }
-        }
     }
 }

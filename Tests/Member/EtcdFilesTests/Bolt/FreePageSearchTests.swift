@@ -5,7 +5,9 @@ import Testing
 
 /// Commits that continue while the free pages are not known yet.
 struct FreePageSearchTests {
-    @Test("No page is lost or used twice", arguments: ["ends", "never ends", "is of a replaced file"], 1...4 as ClosedRange<UInt64>)
+    @Test(
+        "No page is lost or used twice", arguments: ["ends", "never ends", "is of a replaced file"],
+        1...4 as ClosedRange<UInt64>)
     func search(outcome: String, seed: UInt64) throws {
         let disk = SimulatedDisk(seed: seed)
         try disk.makeDirectory("/data")
