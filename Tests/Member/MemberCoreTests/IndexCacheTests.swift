@@ -183,11 +183,27 @@ struct IndexCacheTests {
         try database.write(Array(pages.suffix(88)), at: 4096)
         try disk.open("/key-index", .create).write(bytes, at: 0)
         let stamp = try BoltFile.findMeta(database, size: database.size()).meta.stamp(in: database)
+        #expect(try BoltFile.findMeta(database, size: database.size()).meta.usedPages(in: database) == nil)
         let file = StampedFile("/key-index", format: IndexImage.format, disk: disk)
         let image = try #require(file.read(stamp: stamp) { IndexImage(decoding: $0) })
         #expect(image.revision == 25 && image.compactRevision == 2)
         file.write(stamp: stamp, freeBytes: { nil }, image.encode)
         #expect(try disk.open("/key-index", .read).read(at: 0, count: 1000) == bytes)
+    }
+
+    /// A member of 8e83b986 was killed after a compaction, which had left 16 of its 179 pages in use.
+    @Test("The meta pages that 8e83b986 stored have the number of pages in use")
+    func storedUsedPages() throws {
+        let metaPages =
+            "AAAAAAAAAAAEAAAAAAAAAO3aDO0CAAAAABAAAAAAAAAFAAAAAAAAAAAAAAAAAAAA//////////+zAAAAAAAAAAQAAAAAAAAAEUXI"
+            + "KDjHmBcAAAAAAAAAAJFFyCg4x5gXAQAAAAAAAAAEAAAAAAAAAO3aDO0CAAAAABAAAAAAAAACAAAAAAAAAAAAAAAAAAAA////////"
+            + "//+zAAAAAAAAAAUAAAAAAAAA1xq7b2wc8woAAAAAAAAAAMcau29sHPMK"
+        let pages = try #require(Base64.decode(metaPages.utf8))
+        let database = try SimulatedDisk(seed: 1).open("/db", .create)
+        try database.write(Array(pages.prefix(96)), at: 0)
+        try database.write(Array(pages.suffix(96)), at: 4096)
+        let meta = try BoltFile.findMeta(database, size: database.size()).meta
+        #expect(try meta.usedPages(in: database) == 16 && meta.highWaterMark == 179)
     }
 
     @Test("It never takes the last of the disk")
