@@ -86,7 +86,7 @@ struct BuildOnceTests {
         }
         try store.prepareCommit()
         try backend.commit()
-        let image = Array(try disk.contents(of: "/db").prefix(Int(backend.sizeBytes)))
+        let image = try disk.open("/db", .read).read(at: 0, count: Int(backend.sizeBytes))
         try disk.makeDirectory("/b/store")
         try disk.writeAndSync(image + SHA256.hash(image), to: Self.snapshot)
         return image.count
