@@ -297,7 +297,7 @@ struct StoreOwnersTests {
             if name == ".s0.owner", started.wait(timeout: .now() + 20) == .success { overlaps.add(1, ordering: .relaxed) }
             return name == ".s5.owner" ? .refusal(.unavailable) : nil
         }
-        await #expect(throws: BackupError.self) { [owner] in try await store.release(owner) }
+        await #expect(throws: BackupError.self) { try await store.release(owner) }
         let overlapCount = overlaps.load(ordering: .relaxed)
         #expect(overlapCount == 1)
         let newest = try await store.list().snapshots.last
