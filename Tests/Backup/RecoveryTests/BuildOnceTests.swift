@@ -98,7 +98,7 @@ struct BuildOnceTests {
         let size = try Self.saveSnapshot(rewriting: rewriting, deleting: 0, on: disk)
         let (report, cost) = try Self.run(RestoreRequest(from: [Self.snapshot], to: "/out"), on: disk)
         #expect(report.revision == Int64(2001 + rewriting) && report.hashKV != nil && report.isMarkedCompacted)
-        #expect(cost.snapshotRead < size + 256 * 13_000, "\(cost) for \(size) bytes")
+        #expect(cost.snapshotRead < size * 14 / 10, "\(cost) for \(size) bytes")
         #expect(cost.written < size * 11 / 10 && cost.syncs == 1, "\(cost) for \(size) bytes")
     }
 
