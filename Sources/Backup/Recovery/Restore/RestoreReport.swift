@@ -146,7 +146,7 @@ package struct RestoreReport: Sendable, Hashable {
         guard let peerCheck else { return [] }
         let hash = self.hashKV.map { String($0) } ?? "unknown"
         let state =
-            "these must be the same on every member: revision \(self.revision), HashKV \(hash), "
+            "these must be the same in every member's report: revision \(self.revision), HashKV \(hash), "
             + "start revision \(self.startRevision), cluster ID \(self.clusterID)"
         switch peerCheck {
         case .clusterID:

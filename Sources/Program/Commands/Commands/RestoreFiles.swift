@@ -15,8 +15,8 @@ struct RestoreFiles: AsyncParsableCommand {
             The revision is bumped well past any that the sources show, and the gap is marked as compacted, so that no watch \
             resumes from a revision that now means something else. Leases keep their remaining TTL.
 
-            Members that are restored separately need the same sources and options. The cluster ID depends on the restored \
-            data, so members that differ reject each other. The report says what must be the same on every member.
+            Members that are restored separately need the same sources and options. With several members, the cluster ID \
+            depends on the restored data, so those that differ reject each other. Compare their reports before you start them.
 
             --snapshot-file writes one ordinary snapshot instead, with its checksum and the revision bump inside. Restore all \
             members from it with `etcdutl snapshot restore`, or give it to kubespray, K3s, RKE2 or Talos.

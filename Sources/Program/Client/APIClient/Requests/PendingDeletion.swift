@@ -63,8 +63,7 @@ extension EtcdCluster {
         guard self.spec.external == nil else { return "stopping its backups; its members keep running" }
         let running = self.status.members.count { $0.pid != nil }
         guard running > 0 else { return "all members have stopped" }
-        let first =
-            self.status.operation?.step == Operation.Step.snapshot.rawValue ? "a final snapshot is taken, then there are " : ""
+        let first = self.status.operation?.step == Operation.Step.snapshot.rawValue ? "a final snapshot to take, then " : ""
         return "\(first)\(Human.count(running, "member")) to stop"
     }
 }
