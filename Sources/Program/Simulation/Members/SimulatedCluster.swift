@@ -53,7 +53,7 @@ struct SimulatedCluster {
         // A burst of writes then takes seconds to apply, while leases must be renewed.
         let hasShortTurns = options.holdsLeases && speeds.chance(0.7)
         var engines = SeededRandom(seed: options.seed ^ 0xE7CD)
-        let cacheInterval = [nil, 0, 500, 5000].randomElement(using: &engines) ?? nil
+        let cacheInterval = [nil, 0, 60_000, 5000].randomElement(using: &engines) ?? nil
         if cacheInterval != nil { self.engines = engines }
         let names = (0..<options.members).map { "member-\($0)" }
         for number in 0..<options.members {
