@@ -23,6 +23,8 @@ struct MemberClients {
     private var nextClient: Int
     private var watches: MemberWatches
     private let compacts: Bool
+    /// Of the member that responded last.
+    private var revision: Int64 = 1
     private(set) var requests = 0
     private(set) var acknowledged = 0
 
@@ -91,7 +93,7 @@ struct MemberClients {
                 TxnRequest(
                     compare: [compare], success: [.deleteRange(delete)], failure: [.put(put), .range(RangeRequest(key: key))]))
         case 95..<97 where self.compacts:
-            let revision = Int64.random(in: 1...Int64(max(1, self.acknowledged)), using: &self.random)
+            let revision = max(1, self.revision + .random(in: -20...5, using: &self.random))
             return .compact(CompactionRequest(revision: revision))
         default: return .deleteRange(DeleteRangeRequest(key: key))
         }
@@ -100,12 +102,13 @@ struct MemberClients {
     // MARK: Answers
 
     mutating func take(from cluster: inout SimulatedCluster) {
-        for (_, call, response) in cluster.answers {
+        for (member, call, response) in cluster.answers {
             guard let place = self.calls.removeValue(forKey: call), let waiting = self.waiting[place].waiting else { continue }
             self.waiting[place].waiting = nil
             if let reply = EtcdReply(response) {
                 self.history.complete(waiting.operation, reply)
                 self.acknowledged += 1
+                self.revision = cluster.members[member].withCore { $0.store.revision } ?? self.revision
             } else {
                 self.waiting[place].client = self.nextClient
                 self.nextClient += 1
