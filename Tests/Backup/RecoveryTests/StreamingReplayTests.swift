@@ -42,8 +42,9 @@ struct StreamingReplayTests {
     }
 
     /// A replay of a member's whole WAL into `/db`.
-    private static func replay(of wal: String, on disk: any Disk) throws -> Replay {
-        let part = try HistoryPart(HistoryInput([wal]), backups: nil, scratch: "/scratch", disk: disk, progress: nil)
+    private static func replay(of wal: String, on disk: any Disk, context: ReadContext = ReadContext()) throws -> Replay {
+        let part = try HistoryPart(
+            HistoryInput([wal]), context: context, backups: nil, scratch: "/scratch", disk: disk, progress: nil)
         return Replay(database: "/db", part: part)
     }
 
@@ -101,6 +102,21 @@ struct StreamingReplayTests {
         #expect(commits.load(ordering: .relaxed) >= 5)
         let facts = try #require(try Inspect.run("/db", disk: disk).facts.database)
         #expect(facts.rows == 2 && !facts.isCompacting && facts.findings == [])
+    }
+
+    @Test("A run continues from the key index of the last one, unless the database has changed since", arguments: 1...4)
+    func savedIndex(seed: Int) throws {
+        let made = try Fabricated(seed: UInt64(seed), steps: 80, applied: 0)
+        var context = ReadContext()
+        (context.indexCachePath, context.indexCacheBytes) = ("/key-index", 0)
+        let saving = try Self.replay(of: "\(made.path)/member/wal", on: made.disk, context: context)
+        for index in stride(from: 10, through: 40, by: 5) as StrideThrough<UInt64> {
+            #expect(try saving.run(to: .index(index)).loadedRows == 0, "entry \(index)")
+        }
+        _ = try Self.replay(of: "\(made.path)/member/wal", on: made.disk).run(to: .index(50))
+        #expect(try saving.run(to: .index(60)).loadedRows > 0)
+        #expect(try saving.run(to: .latest).loadedRows == 0)
+        #expect(try Verify.run("/db", disk: made.disk).hashKV == made.hashes[UInt64(made.entries.count)]?.hash)
     }
 
     @Test("Run to one revision after the other, it reports the same changes and makes the same data", arguments: 1...4)

@@ -83,9 +83,6 @@ struct RestoreBuilder {
         return try self.replay(question, from: base)
     }
 
-    /// Where a build saves its key index; nil for etcd members, which cannot use it.
-    var indexCache: String? { self.places.cluster.engine.type == .native ? self.staged.indexCache : nil }
-
     /// Has the engine build the query's target from its sources.
     func replay(_ question: TargetQuery, from base: BuiltDatabase?, mayUseReplica: Bool = true) throws -> Built {
         // Taken first, so that a write during the build counts as a change.
@@ -93,7 +90,7 @@ struct RestoreBuilder {
         let sources = try self.sources(of: question)
         var context = self.context
         context.base = base
-        context.indexCachePath = self.indexCache
+        context.indexCachePath = self.staged.indexCache
         if base == nil, mayUseReplica, sources.isWholeStore {
             context.replicaDirectory = self.places.replicaDirectory
             context.previewedEnd = question.previewedEnd

@@ -16,7 +16,7 @@ internal import Synchronization
 /// | `work-*` | Being written, without syncs. Never read after a crash |
 /// | `preview-NAME` | Complete, and waiting for approval |
 /// | `NAME`, `NAME.json` | Approved, with its ``Record`` |
-/// | `key-index` | For native members, the key index of the last build. It goes with the last database |
+/// | `key-index` | The key index of the last build. It goes with the last database |
 /// | `NAME.part/` | The first member's data directory, until the runtime has it |
 package struct StagedData {
     /// What a restore must know of its database after a crash. Earlier versions wrote none.

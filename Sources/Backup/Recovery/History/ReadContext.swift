@@ -17,7 +17,7 @@ package struct ReadContext: Sendable {
     /// Where the replica ends for a target revision. Entries without a revision, such as a change of users, may have followed.
     package var previewedEnd: PreviewedEnd?
     package var cancellation: Cancellation?
-    /// Where a replay saves the key index of its result for a native member's start; see ``InPlaceRestore/indexCache(in:)``.
+    /// Where a replay saves the key index of its result, for a replay that continues it and for a native member's start.
     package var indexCachePath: String?
     /// The size of a database from which on that is done, in bytes.
     var indexCacheBytes = MemberConfiguration().indexCacheBytes

@@ -22,7 +22,7 @@ package struct InPlaceRestore {
     package var directory: String { "\(self.path).part" }
     private var database: String { "\(self.directory)/member/snap/db" }
 
-    /// Where the builds of a directory save their key index. It need not follow a database's renames: the member uses it only
+    /// Where the builds of a directory save their key index. It need not follow a database's renames: it is used only
     /// if it has the stamp of the database.
     package static func indexCache(in directory: String) -> String { "\(directory)/\(IndexImage.fileName)" }
 

@@ -33,6 +33,8 @@ struct Replay {
         var lastWrite: UInt64 = 0
         /// The first entry that this run could have applied.
         var first: UInt64
+        /// How many rows of the database were read for the key index.
+        var loadedRows: UInt64 = 0
         /// How entries were decided that etcd versions disagree about: a sentence each.
         var notes: [String] = []
         /// Of the database afterwards.
@@ -65,7 +67,8 @@ struct Replay {
             } else {
                 try StoreReplay(
                     self.database, disk: self.part.disk, staleRevokes: staleRevokes, disputed: disputed,
-                    batchBytes: self.batchBytes, options: .unsynced)
+                    batchBytes: self.batchBytes, options: .unsynced, indexCache: self.part.context.indexCachePath,
+                    progress: self.part.progress)
             }
         var isClosed = false
         defer { if !isClosed, (try? store.close()) == nil { self.replica?.close() } }
@@ -77,7 +80,7 @@ struct Replay {
         stream.onSegment = observer.onSegment
         // Whether the observer has ended the run, at an entry that is applied already.
         var isPastEnd = false
-        var outcome = Outcome(revision: store.revision, first: stream.next)
+        var outcome = Outcome(revision: store.revision, first: stream.next, loadedRows: store.loadedRows)
         let start = (index: store.appliedIndex, revision: store.revision)
         var interval = ProgressInterval()
         while true {
@@ -116,8 +119,10 @@ struct Replay {
         if let path = self.part.context.indexCachePath, !self.isDryRun, isAtEnd,
             store.sizeBytes >= self.part.context.indexCacheBytes
         {
+            // A later build may have saved its own index by now.
+            try self.part.context.cancellation?.check()
             try store.saveIndex(to: path, disk: self.part.disk)
-        } else if self.replica != nil, !self.isDryRun {
+        } else if !self.isDryRun {
             try store.saveFreelist()
         }
         outcome.isAuthEnabled = store.isAuthEnabled

@@ -1,3 +1,4 @@
+internal import Backups
 internal import EtcdFiles
 internal import EtcdWire
 internal import Platform
@@ -26,9 +27,10 @@ final class StoreReplay {
     ///   - path: The database. It is created if it does not exist.
     ///   - batchBytes: See ``Replay/batchBytes``.
     ///   - options: By default, every commit is durable.
+    ///   - indexCache: Where ``saveIndex(to:disk:)`` may have saved the index of this database. Otherwise all rows are read.
     init(
         _ path: String, disk: any Disk, staleRevokes: StaleRevokes, disputed: DisputedTransactions, batchBytes: Int,
-        options: BoltDatabase.Options = BoltDatabase.Options()
+        options: BoltDatabase.Options = BoltDatabase.Options(), indexCache: String? = nil, progress: ProgressReport? = nil
     ) throws(RecoveryError) {
         self.path = path
         self.staleRevokes = staleRevokes
@@ -36,12 +38,21 @@ final class StoreReplay {
         self.batchBytes = batchBytes
         let database = try inDatabase { () throws(BoltError) in try BoltDatabase.open(path, disk: disk, options: options) }
         do throws(StoreError) {
-            self.backend = BatchBackend(try BoltBackend(database))
+            let backend = BatchBackend(try BoltBackend(database))
+            let (stamp, total) = (backend.bolt.committedStamp, backend.bolt.inUseBytes)
+            let image = indexCache.flatMap { Self.indexFile($0, disk).read(stamp: stamp) { IndexImage(decoding: $0) } }
+            backend.onScan = { progress?(RecoveryProgress(.walking, path, done: min($0, total), total: total)) }
+            defer { backend.onScan = nil }
+            self.backend = backend
             // Members accepted these entries, whatever their limits were. `disputed` applies the newer rules.
-            self.store = try Store(backend: self.backend, options: .init(maximumTxnOps: .max, checksAllOfTxn: false))
+            self.store = try Store(backend: backend, options: .init(maximumTxnOps: .max, checksAllOfTxn: false), image: image)
         } catch {
             throw RecoveryError(.damaged, path, error.message)
         }
+    }
+
+    private static func indexFile(_ path: String, _ disk: any Disk) -> StampedFile {
+        StampedFile(path, format: IndexImage.format, disk: disk)
     }
 
     /// Continues from where another replay has committed everything, without loading the keys again.
@@ -66,6 +77,7 @@ final class StoreReplay {
     var isCompacting: Bool { self.store.isCompacting }
     var compactRevision: Int64 { self.store.compactRevision }
     var sizeBytes: Int64 { self.backend.bolt.sizeBytes }
+    var loadedRows: UInt64 { self.store.counts.loadedRows }
 
     /// Records how to undo every change from now on.
     func record(in log: UndoLog) { self.backend.undoLog = log }
@@ -80,12 +92,13 @@ final class StoreReplay {
         }
     }
 
-    /// The same, and lets a native member skip its scan of all rows. Everything must be committed.
+    /// The same, and lets the next replay or a native member skip its scan of all rows. Everything must be committed.
     func saveIndex(to path: String, disk: any Disk) throws(RecoveryError) {
         if let image = IndexImage(self.store) {
-            let stamp = UInt64.random(in: 1 ... .max)
-            StampedFile(path, format: IndexImage.format, disk: disk)
-                .write(stamp: stamp, freeBytes: { freeBytes(at: path) }, image.encode)
+            let (stamp, file) = (UInt64.random(in: 1 ... .max), Self.indexFile(path, disk))
+            // A build that was cancelled may still be reading the old file.
+            file.remove()
+            file.write(stamp: stamp, freeBytes: { freeBytes(at: path) }, image.encode)
             self.backend.bolt.indexStamp = IndexStamp(stamp, of: image)
         }
         try self.saveFreelist()
@@ -223,6 +236,8 @@ private final class BatchBackend: Backend {
     let bolt: BoltBackend
     var undoLog: UndoLog?
     var recordsUndo = true
+    /// Is told after each stretch how many bytes a scan has read.
+    var onScan: ((Int64) -> Void)?
     var pendingBytes: Int { self.bolt.changedBytes + self.bolt.rewrittenBytes + Self.rowOverhead * self.bolt.changes }
 
     init(_ bolt: BoltBackend) {
@@ -263,12 +278,13 @@ private final class BatchBackend: Backend {
         in bucket: Bucket, from start: [UInt8], to end: [UInt8]?,
         _ body: (_ key: RawSpan, _ value: RawSpan) throws(StoreError) -> Bool
     ) throws(StoreError) {
-        var bytes = 0
+        var (bytes, total) = (0, Int64(0))
         try self.bolt.forEach(in: bucket, from: start, to: end) { (key, value) throws(StoreError) in
             bytes += value.byteCount
             if bytes >= Self.scanStretch {
-                bytes = 0
+                total += Int64(exchange(&bytes, with: 0))
                 self.bolt.yieldMemory()
+                self.onScan?(total)
             }
             return try body(key, value)
         }
