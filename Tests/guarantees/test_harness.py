@@ -188,7 +188,7 @@ class PlanTests(unittest.TestCase):
         self.assertGreater(sum(generate(seed).layout.shortest for seed in range(300)), 150)
 
     def test_saved_plans_can_run_and_name_their_fault(self) -> None:
-        kinds = ("open", "fixed", "partitions", "planted", "upgrade")
+        kinds = ("open", "fixed", "slow", "partitions", "planted", "upgrade")
         for name, plan in (item for kind in kinds for item in saved_plans(kind).items()):
             self.assertTrue(plan.fault and plan.violation, name)
             self.assertLessEqual({step.operation for step in plan.steps}, {*OPERATIONS, HEAL}, name)
