@@ -1,6 +1,8 @@
 import Backups
+import EtcdFiles
 import EtcdWire
 import Platform
+import Store
 import Testing
 
 @testable import Recovery
@@ -101,6 +103,18 @@ struct ReplicaHandoverTests {
             let report = try Restore.materialize(request, context: context, disk: self.disk).report
             #expect(report.revision == revision && report.usesBuiltDatabase && report.isOutline == isOutline)
         }
+    }
+
+    @Test("A restore saves the replica's key index, also if it has no entry to add", arguments: [false, true])
+    func savedIndex(hasSurvivor: Bool) throws {
+        var context = self.context(.take)
+        (context.indexCachePath, context.indexCacheBytes) = ("/key-index", 0)
+        let request = self.request(.latest, hasSurvivor: hasSurvivor)
+        let (file, report) = try Restore.materialize(request, context: context, disk: self.disk)
+        let backend = try BoltBackend(BoltDatabase.open(file.path, disk: self.disk))
+        let cache = StampedFile("/key-index", format: IndexImage.format, disk: self.disk)
+        let image = cache.read(stamp: backend.committedStamp) { IndexImage(decoding: $0) }
+        #expect(report.usesBuiltDatabase && image?.revision == (hasSurvivor ? 14 : 12))
     }
 
     @Test(

@@ -83,6 +83,9 @@ struct RestoreBuilder {
         return try self.replay(question, from: base)
     }
 
+    /// Whether the members use the key index of a build. etcd cannot.
+    var startsFromIndex: Bool { self.places.cluster.engine.type == .native }
+
     /// Has the engine build the query's target from its sources.
     func replay(_ question: TargetQuery, from base: BuiltDatabase?, mayUseReplica: Bool = true) throws -> Built {
         // Taken first, so that a write during the build counts as a change.
@@ -91,6 +94,7 @@ struct RestoreBuilder {
         var context = self.context
         context.base = base
         context.indexCachePath = self.staged.indexCache
+        context.savesIndex = self.startsFromIndex || question.isOpenEnded
         if base == nil, mayUseReplica, sources.isWholeStore {
             context.replicaDirectory = self.places.replicaDirectory
             context.previewedEnd = question.previewedEnd

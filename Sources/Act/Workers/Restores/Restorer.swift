@@ -189,8 +189,7 @@ package struct Restorer: Sendable {
                 let only = NewCluster.Member(name: member, peerURLs: [wish.place.peerURL])
                 let cluster = NewCluster(name: member, members: [only], token: restoration.token)
                 let (start, release) = (data.startRevision, EtcdLevel(validating: places.cluster.engine.version))
-                // etcd cannot use it.
-                if places.cluster.engine.type != .native { try disk.deleteTree(staged.indexCache) }
+                if !builder.startsFromIndex { try disk.deleteTree(staged.indexCache) }
                 try database.become(
                     cluster, startingAt: start > data.revision ? start : nil, release: release, rootPassword: rootPassword,
                     progress: builder.progress
@@ -259,6 +258,7 @@ package struct Restorer: Sendable {
                     let input = HistoryInput(sources: survivors.map { .survivor($0, isRequired: false) })
                     var context = ReadContext(base: BuiltDatabase(path: path))
                     context.indexCachePath = staged.indexCache
+                    context.savesIndex = builder.startsFromIndex
                     let (file, report) = try Restore.materialize(
                         RestoreRequest(input, to: staged.workDirectory), context: context, disk: builder.disk,
                         progress: builder.progress)

@@ -19,7 +19,9 @@ package struct ReadContext: Sendable {
     package var cancellation: Cancellation?
     /// Where a replay saves the key index of its result, for a replay that continues it and for a native member's start.
     package var indexCachePath: String?
-    /// The size of a database from which on that is done, in bytes.
+    /// False if neither will follow. An index that is there is still read.
+    package var savesIndex = true
+    /// The size of a database from which on it is saved, in bytes.
     var indexCacheBytes = MemberConfiguration().indexCacheBytes
     /// Whether the caller only reads the result, so that a snapshot file which needs no change is not copied.
     var readsSnapshotInPlace = false

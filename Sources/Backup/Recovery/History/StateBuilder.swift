@@ -427,6 +427,7 @@ struct StateBuilder {
             self.report.choices.append("it starts from an empty store: the WAL begins at entry 1")
         }
         guard base.replays, let log = self.part.log, let last = self.part.entries?.upperBound else {
+            try self.saveCachesOfReplica()
             try self.describeTime(0, last: self.report.index)
             guard case .revision(let revision) = self.goal else { return true }
             return self.report.revision == revision
@@ -435,7 +436,9 @@ struct StateBuilder {
             self.report.omit("any data from before the WAL's first entry is not restored: \(earlier.reason)")
         }
         var outcome = Replay.Outcome(revision: self.report.revision, first: last)
-        if !self.isBuiltUpToGoal {
+        if self.isBuiltUpToGoal {
+            try self.saveCachesOfReplica()
+        } else {
             var replay = Replay(database: self.part.writer.database, part: self.part, replica: try self.openReplica())
             replay.isDryRun = replay.replica != nil && self.offered?.outlinedBytes != nil
             outcome = try replay.run(to: self.goal)
@@ -465,6 +468,11 @@ struct StateBuilder {
         self.report.omit(
             "entries up to \(min(last, database.index)) of \(path) are not replayed. Their writes are lost if "
                 + "\(database.file.path) was saved before the restore with which that WAL begins: then leave it out")
+    }
+
+    private func saveCachesOfReplica() throws(RecoveryError) {
+        guard self.offered?.outlinedBytes == nil else { return }
+        try Replay(database: self.part.writer.database, part: self.part, replica: try self.openReplica()).saveCachesOfReplica()
     }
 
     /// The follower's database, if the replay can continue that.

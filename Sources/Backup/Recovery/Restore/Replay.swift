@@ -116,15 +116,7 @@ struct Replay {
         // Otherwise the store holds one entry too many, and everything before that entry is committed.
         let isAtEnd = !isPastEnd && store.revision == outcome.revision
         if isAtEnd { try store.commit() }
-        if let path = self.part.context.indexCachePath, !self.isDryRun, isAtEnd,
-            store.sizeBytes >= self.part.context.indexCacheBytes
-        {
-            // A later build may have saved its own index by now.
-            try self.part.context.cancellation?.check()
-            try store.saveIndex(to: path, disk: self.part.disk)
-        } else if !self.isDryRun {
-            try store.saveFreelist()
-        }
+        if !self.isDryRun { try self.saveCaches(of: store, isCommitted: isAtEnd) }
         outcome.isAuthEnabled = store.isAuthEnabled
         try store.close()
         isClosed = true
@@ -133,6 +125,27 @@ struct Replay {
             outcome.notes.append("users and roles are those of the snapshot, because a watch does not report their changes")
         }
         return outcome
+    }
+
+    /// Saves the key index of the replica, if no entry is left to apply.
+    func saveCachesOfReplica() throws(RecoveryError) {
+        let (staleRevokes, disputed) = (StaleRevokes(self.part), DisputedTransactions(self.part))
+        guard let store = self.replica?.continuation(staleRevokes: staleRevokes, disputed: disputed, isDryRun: false) else {
+            return
+        }
+        try self.saveCaches(of: store, isCommitted: true)
+    }
+
+    /// Spares the next opening of the database its passes over all rows and pages. The database is complete without that, so
+    /// errors are ignored.
+    private func saveCaches(of store: StoreReplay, isCommitted: Bool) throws(RecoveryError) {
+        let context = self.part.context
+        if let path = context.indexCachePath, context.savesIndex, isCommitted, store.sizeBytes >= context.indexCacheBytes {
+            // A later build may have saved its own index by now.
+            try context.cancellation?.check()
+            store.saveIndex(to: path, disk: self.part.disk)
+        }
+        try? store.saveFreelist()
     }
 
     /// How far a run has come. The entry that makes a revision is not known in advance, so that goal is counted in revisions.

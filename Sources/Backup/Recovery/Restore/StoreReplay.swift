@@ -92,16 +92,15 @@ final class StoreReplay {
         }
     }
 
-    /// The same, and lets the next replay or a native member skip its scan of all rows. Everything must be committed.
-    func saveIndex(to path: String, disk: any Disk) throws(RecoveryError) {
-        if let image = IndexImage(self.store) {
-            let (stamp, file) = (UInt64.random(in: 1 ... .max), Self.indexFile(path, disk))
-            // A build that was cancelled may still be reading the old file.
-            file.remove()
-            file.write(stamp: stamp, freeBytes: { freeBytes(at: path) }, image.encode)
-            self.backend.bolt.indexStamp = IndexStamp(stamp, of: image)
-        }
-        try self.saveFreelist()
+    /// Lets the next replay or a native member skip its scan of all rows. Everything must be committed, and
+    /// ``saveFreelist()`` must follow, which commits the stamp.
+    func saveIndex(to path: String, disk: any Disk) {
+        guard let image = IndexImage(self.store) else { return }
+        let (stamp, file) = (UInt64.random(in: 1 ... .max), Self.indexFile(path, disk))
+        // A build that was cancelled may still be reading the old file.
+        file.remove()
+        file.write(stamp: stamp, freeBytes: { freeBytes(at: path) }, image.encode)
+        self.backend.bolt.indexStamp = IndexStamp(stamp, of: image)
     }
 
     /// Commits the rows that were overwritten, and has the store read them.
