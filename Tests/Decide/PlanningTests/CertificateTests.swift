@@ -2,6 +2,7 @@ import EtcdWire
 import Platform
 import Resources
 import Runtimes
+import TestSupport
 import Testing
 
 @testable import ClusterState
@@ -106,7 +107,7 @@ struct CertificateTests {
 
     @Test(
         "Peers keep mutual TLS on the way to another CA, also if members join and the spec changes again",
-        arguments: Self.changes.filter { $0.1 != nil && $0.2 != nil })
+        arguments: sampled(Self.changes.filter { $0.1 != nil && $0.2 != nil }, usual: 2))
     func otherPeerCA(_ label: String, _ from: TLSSpec?, _ to: TLSSpec?) {
         let third = Self.tls(CertificateFiles(certFile: "/c/c.crt", keyFile: "/c/c.key", caFile: "/c/third.crt"))
         for (restarts, last) in [(0, to), (1, to), (3, to), (2, from), (4, from), (3, third), (5, third)] {

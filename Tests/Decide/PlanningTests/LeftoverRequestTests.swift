@@ -2,6 +2,7 @@ import Backups
 import Platform
 import Resources
 import Runtimes
+import TestSupport
 import Testing
 
 @testable import ClusterState
@@ -65,9 +66,11 @@ struct LeftoverRequestTests {
         #expect(Self.revision(&play) == 20, "nor when its object is created again")
     }
 
-    enum Binding: CaseIterable { case none, earlierTime, earlierRevision, uid, plan }
+    enum Binding: CaseIterable { case earlierTime, uid, none, earlierRevision, plan }
 
-    @Test("Applied once the new cluster serves, it runs only if it was written for that one", arguments: Binding.allCases)
+    @Test(
+        "Applied once the new cluster serves, it runs only if it was written for that one",
+        arguments: sampled(Binding.allCases, usual: 2))
     func appliedLater(binding: Binding) {
         var old = Self.play()
         // Both clusters have the same uid in the model.

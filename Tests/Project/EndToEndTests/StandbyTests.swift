@@ -71,7 +71,9 @@ extension EndToEnd {
             }
         }
 
-        @Test("A drill at a standby runs on its replica, also without the source's store", .timeLimit(.minutes(5)))
+        @Test(
+            "A drill at a standby runs on its replica, also without the source's store", .timeLimit(.minutes(5)),
+            .enabled(if: isLongRun))
         func drill() async throws {
             try await Stage.play(.etcd35, specs: ["specs"]) { stage in
                 try Self.write("east", [], on: stage)
